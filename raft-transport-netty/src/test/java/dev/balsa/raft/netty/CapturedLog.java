@@ -3,6 +3,7 @@ package dev.balsa.raft.netty;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.balsa.raft.waiting.Waits;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.util.List;
@@ -40,6 +41,6 @@ public final class CapturedLog implements BeforeEachCallback, AfterEachCallback 
   }
 
   void await(String... parts) {
-    NettyTransportTest.awaitTrue(() -> !lines(parts).isEmpty());
+    Waits.await(() -> !lines(parts).isEmpty());
   }
 }

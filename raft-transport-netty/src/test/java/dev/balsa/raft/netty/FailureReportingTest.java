@@ -2,7 +2,8 @@
 package dev.balsa.raft.netty;
 
 import static dev.balsa.raft.contract.RecordingListener.await;
-import static dev.balsa.raft.netty.NettyTransportTest.awaitTrue;
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -44,7 +45,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Failed handshakes are logged, and a failed start or an odd close leaves nothing behind. */
-@Timeout(120)
+@Timeout(300)
 class FailureReportingTest {
   private static final long ONE = 7701;
   private static final long TWO = 7702;
@@ -123,7 +124,7 @@ class FailureReportingTest {
     open.push(RawPeer.dial(one.boundAddress()));
     one.addPeer(TWO, "127.0.0.1:" + silent.getLocalPort());
     log.await("closed the connection of an unknown peer", "no handshake within PT0.05S");
-    awaitTrue(() -> one.metrics().peers().get(0).failedConnects() >= 3);
+    await(() -> one.metrics().peers().get(0).failedConnects() >= 3);
     assertThat(log.lines("no connection to member " + TWO, "option handshakeTimeout")).hasSize(1);
   }
 
@@ -182,7 +183,7 @@ class FailureReportingTest {
     NettyTransport two =
         start(TWO, null, o -> o.resolver = new NameResolver(hosts, lookup, System::nanoTime));
     two.addPeer(ONE, at("mock.test", one));
-    awaitTrue(() -> two.isReachable(ONE));
+    await(() -> two.isReachable(ONE));
     assertThat(log.lines("ERROR", "member " + ONE, "NoSuchMethodError: missing()")).hasSize(1);
   }
 
@@ -217,7 +218,7 @@ class FailureReportingTest {
     assertThatThrownBy(() -> local.submit(startOnLoop).get())
         .hasMessageContaining("call it from another thread");
     // On an event loop, the clean-up stops the threads but does not wait for them.
-    awaitTrue(() -> threadsOfOne().isEmpty());
+    await(() -> threadsOfOne().isEmpty());
   }
 
   @Test
@@ -238,10 +239,10 @@ class FailureReportingTest {
         closedLater(new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory()));
     NettyTransport one = start(ONE, null, o -> o.eventLoops(loops));
     CountDownLatch closed = new CountDownLatch(1);
-    var blocked = loops.submit(() -> closed.await(60, TimeUnit.SECONDS));
+    var blocked = loops.submit(() -> closed.await(DEADLINE_SECONDS, TimeUnit.SECONDS));
     one.close();
     closed.countDown();
     assertThat(blocked.get()).as("close returned before the loop went on").isTrue();
-    awaitTrue(() -> threadsOfOne().isEmpty());
+    await(() -> threadsOfOne().isEmpty());
   }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.netty;
 
+import static dev.balsa.raft.waiting.Waits.await;
+
 import dev.balsa.raft.contract.RecordingListener;
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.AppendEntriesResponse;
@@ -73,9 +75,7 @@ final class LoopbackThroughput {
   private static void connect(NettyTransport one, NettyTransport two) throws IOException {
     one.addPeer(2, "127.0.0.1:" + two.boundAddress().getPort());
     two.addPeer(1, "127.0.0.1:" + one.boundAddress().getPort());
-    while (!connected(one) || !connected(two)) {
-      Thread.onSpinWait();
-    }
+    await(() -> connected(one) && connected(two));
   }
 
   private static boolean connected(NettyTransport transport) {

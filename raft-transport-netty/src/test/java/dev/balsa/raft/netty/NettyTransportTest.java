@@ -2,6 +2,8 @@
 package dev.balsa.raft.netty;
 
 import static dev.balsa.raft.contract.RecordingListener.await;
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -48,7 +50,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -60,7 +61,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the contract does not say: the connection itself, and what can be done to it. */
-@Timeout(120)
+@Timeout(300)
 class NettyTransportTest {
   /** How long a transport under test waits for a silent peer: more than this thread is held up. */
   private static final Duration PATIENCE = Duration.ofSeconds(1);
@@ -139,14 +140,6 @@ class NettyTransportTest {
         .build();
   }
 
-  static void awaitTrue(BooleanSupplier condition) {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime() - deadline).as("time left").isNegative();
-      Thread.onSpinWait();
-    }
-  }
-
   // Incoming connections
 
   @Test
@@ -177,7 +170,7 @@ class NettyTransportTest {
     RawPeer peer = dial(transport).hello(hello().build());
     peer.readReply();
     assertThat(peer.frame(new byte[0]).readFrame()).isEmpty();
-    awaitTrue(() -> peer.isAnswered(new byte[0]));
+    await(() -> peer.isAnswered(new byte[0]));
   }
 
   @Test
@@ -259,7 +252,7 @@ class NettyTransportTest {
     assertThat(dial(transport).write(RawPeer.MAGIC).frame(noProtobuf).awaitEnd()).isZero();
     assertThat(dial(transport).hello(hello().setFromId(0).build()).awaitEnd()).isZero();
     assertThat(dial(transport).hello(hello().setPurpose(99).build()).awaitEnd()).isZero();
-    awaitTrue(() -> transport.metrics().malformedConnections() == 8);
+    await(() -> transport.metrics().malformedConnections() == 8);
     assertThat(listener.handshakes).hasSize(1);
     anHonestPeerIsHeardBy(transport);
   }
@@ -361,7 +354,7 @@ class NettyTransportTest {
     for (int i = 0; i < 20; i++) {
       strangers.get(i).awaitEnd();
     }
-    awaitTrue(() -> transport.metrics().connections() <= 11);
+    await(() -> transport.metrics().connections() <= 11);
   }
 
   @Test
@@ -455,7 +448,7 @@ class NettyTransportTest {
     NettyTransport transport =
         start(ONE, options -> options.maxQueuedBytes(maxQueued).writeBufferBytes(64 << 10));
     accept(playPeer(transport)).reply(accepted());
-    awaitTrue(() -> peer(transport).connected());
+    await(() -> peer(transport).connected());
     Message large =
         new Propose(new Route(ONE, TWO), 1, new RequestId(1, 1), List.of(new byte[100_000]));
     for (int i = 0; i < 1000; i++) {
@@ -476,7 +469,7 @@ class NettyTransportTest {
     NettyTransport transport =
         start(ONE, options -> options.maxQueuedBytes(4 << 20).writeBufferBytes(64 << 10));
     RawPeer peer = accept(playPeer(transport)).reply(accepted());
-    awaitTrue(() -> transport.isReachable(2));
+    await(() -> transport.isReachable(2));
     Message large =
         new Propose(new Route(ONE, TWO), 1, new RequestId(1, 1), List.of(new byte[100_000]));
     while (transport.isReachable(2)) {
@@ -504,7 +497,7 @@ class NettyTransportTest {
     assertThat(peer.readFrame()).isEmpty();
     assertThat(await(listener.unreachable)).isEqualTo(2);
     accept(server).reply(accepted());
-    awaitTrue(() -> peer(transport).connects() == 2);
+    await(() -> peer(transport).connects() == 2);
     assertThat(listener.gone).as("it may live").isEmpty();
   }
 
@@ -514,7 +507,7 @@ class NettyTransportTest {
     ServerSocket server = playPeer(transport);
     RawPeer peer = accept(server);
     peer.reply(accepted());
-    awaitTrue(() -> peer(transport).connected());
+    await(() -> peer(transport).connected());
     assertThat(listener.gone).isEmpty();
     server.close();
     peer.close();
@@ -590,7 +583,7 @@ class NettyTransportTest {
     accept(server).reply(accepted().toBuilder().setVersion(2).build()).awaitEnd();
     accept(server).reply(Wire.HelloReply.newBuilder().setRefusal(42).build()).awaitEnd();
     accept(server).close();
-    awaitTrue(() -> peer(transport).failedConnects() >= 6);
+    await(() -> peer(transport).failedConnects() >= 6);
     assertThat(peer(transport).connects()).isZero();
     assertThat(listener.refused).isEmpty();
   }
@@ -601,10 +594,10 @@ class NettyTransportTest {
         start(ONE, options -> options.reconnect(Duration.ofHours(1), Duration.ofHours(1)));
     ServerSocket server = playPeer(transport);
     accept(server).close();
-    awaitTrue(() -> peer(transport).failedConnects() == 1);
+    await(() -> peer(transport).failedConnects() == 1);
     dial(transport).hello(hello().build()).readReply();
     accept(server).reply(accepted());
-    awaitTrue(() -> peer(transport).connected());
+    await(() -> peer(transport).connected());
   }
 
   @Test
@@ -776,7 +769,7 @@ class NettyTransportTest {
     transport.addPeer(2, "127.0.0.1:" + sender.boundAddress().getPort());
     MemorySnapshot.Receiver receiver = new MemorySnapshot.Receiver();
     transport.fetchSnapshot(FETCH, receiver);
-    assertThat(reading.await(20, TimeUnit.SECONDS)).isTrue();
+    assertThat(reading.await(DEADLINE_SECONDS, TimeUnit.SECONDS)).isTrue();
     transport.close();
     assertThat(await(receiver.outcomes)).isInstanceOf(IOException.class);
     assertThat(receiver.outcomes).isEmpty();
@@ -816,7 +809,7 @@ class NettyTransportTest {
     assertThat(reply(fetch(transport, 3)).getRefusal())
         .isEqualTo(SnapshotFrames.TOO_MANY_TRANSFERS);
     again.close();
-    awaitTrue(() -> snapshot.open.get() == 0);
+    await(() -> snapshot.open.get() == 0);
   }
 
   private RawPeer fetch(NettyTransport transport, long from) throws IOException {
@@ -845,7 +838,7 @@ class NettyTransportTest {
     }
     fetch(transport, 2).frame(new byte[] {1}).awaitEnd();
     fetch(transport, 2).writeInt(1000).awaitEnd();
-    awaitTrue(() -> snapshot.open.get() == 0);
+    await(() -> snapshot.open.get() == 0);
     anHonestPeerIsHeardBy(transport);
   }
 
@@ -928,7 +921,7 @@ class NettyTransportTest {
     NettyTransport two = start(TWO, options -> {});
     NettyTransport transport = start();
     transport.addPeer(2, "localhost:" + two.boundAddress().getPort());
-    awaitTrue(() -> peer(transport).connected());
+    await(() -> peer(transport).connected());
   }
 
   @Test
@@ -940,7 +933,7 @@ class NettyTransportTest {
     NameResolver resolver = new NameResolver(hosts.resolve("none"), unknown, System::nanoTime);
     NettyTransport transport = start(ONE, options -> options.resolver = resolver);
     transport.addPeer(2, "no-such-host.invalid:7001");
-    awaitTrue(() -> peer(transport).failedConnects() >= 2);
+    await(() -> peer(transport).failedConnects() >= 2);
   }
 
   @Test
@@ -954,9 +947,9 @@ class NettyTransportTest {
           return null;
         };
     RawPeer peer = dial(transport).hello(hello().setToId(0xfedcba).build());
-    assertThat(closed.await(20, TimeUnit.SECONDS)).isTrue();
+    assertThat(closed.await(DEADLINE_SECONDS, TimeUnit.SECONDS)).isTrue();
     peer.awaitEnd();
-    awaitTrue(() -> threads("balsa-transport-" + 0xfedcba).isEmpty());
+    await(() -> threads("balsa-transport-" + 0xfedcba).isEmpty());
   }
 
   @Test

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.netty;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.RecordingListener;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.netty.proto.Wire;
 import dev.balsa.raft.spi.DataFiles;
@@ -16,7 +16,6 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The other side of a connection, byte by byte: what an honest peer would not say, this one can.
@@ -30,7 +29,7 @@ final class RawPeer implements AutoCloseable {
 
   RawPeer(Socket socket) throws IOException {
     this.socket = socket;
-    socket.setSoTimeout((int) TimeUnit.SECONDS.toMillis(RecordingListener.PATIENCE_SECONDS));
+    socket.setSoTimeout((int) DEADLINE.toMillis());
     in = new DataInputStream(socket.getInputStream());
     out = socket.getOutputStream();
   }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.netty;
 
-import static dev.balsa.raft.contract.RecordingListener.PATIENCE_SECONDS;
 import static dev.balsa.raft.contract.RecordingListener.await;
+import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.contract.MemoryLogEngine;
@@ -12,7 +13,6 @@ import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.MembershipChange;
-import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.netty.address.NameResolver;
 import dev.balsa.raft.node.HostMetrics;
 import dev.balsa.raft.node.Members;
@@ -36,9 +36,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -52,7 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
  * learners. Each has a certificate for its own host name.
  */
 @Tag("S8")
-@Timeout(120)
+@Timeout(300)
 class RemovedMemberTest {
   private static final long CLUSTER = 77;
   private static final List<Long> GROUPS = List.of(1L, 2L);
@@ -100,7 +98,7 @@ class RemovedMemberTest {
       start(id);
     }
     for (long group : GROUPS) {
-      eventually(() -> leader(group).status().role() == RoleType.LEADER);
+      awaitSettled(leader(group));
       add(group, 2);
       add(group, 3);
     }
@@ -166,16 +164,8 @@ class RemovedMemberTest {
     disks.put(id, disks.get(id).reopen());
   }
 
-  private static void eventually(Callable<Boolean> condition) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-    while (!condition.call()) {
-      assertThat(System.nanoTime() - deadline).as("time past the deadline").isNegative();
-      Thread.sleep(20);
-    }
-  }
-
   private void change(long group, MembershipChange change) throws Exception {
-    eventually(
+    await(
         () -> {
           try {
             leader(group).changeMembership(change).get();
@@ -196,13 +186,13 @@ class RemovedMemberTest {
 
   private void awaitCaughtUp(long group, long id) throws Exception {
     long index = leader(group).propose(new byte[1]).get();
-    eventually(() -> hosts.get(id).group(group).status().appliedIndex() >= index);
+    await(() -> hosts.get(id).group(group).status().appliedIndex() >= index);
   }
 
   /** Removes member 3, and waits until the leader no longer replicates to it. */
   private void removeThree(long group) throws Exception {
     change(group, MembershipChange.none().remove(3));
-    eventually(() -> leader(group).status().progress().stream().noneMatch(peer -> peer.id() == 3));
+    await(() -> leader(group).status().progress().stream().noneMatch(peer -> peer.id() == 3));
     awaitCaughtUp(group, 2);
   }
 
@@ -278,14 +268,14 @@ class RemovedMemberTest {
     Host three = hosts.get(3L);
     for (long group : GROUPS) {
       removeThree(group);
-      eventually(() -> three.group(group).state() == NodeState.REMOVED);
+      await(() -> three.group(group).state() == NodeState.REMOVED);
     }
-    eventually(() -> !three.transport().isReachable(1) && !three.transport().isReachable(2));
+    await(() -> !three.transport().isReachable(1) && !three.transport().isReachable(2));
 
     leader(1).takeSnapshot().get();
     add(1, 3);
     assertThat(three.group(1).status().snapshotIndex()).isPositive();
-    eventually(() -> three.group(1).state() == NodeState.RUNNING);
+    await(() -> three.group(1).state() == NodeState.RUNNING);
   }
 
   @Test
@@ -299,7 +289,7 @@ class RemovedMemberTest {
     NettyTransport probe = probe(member(3), addresses.get(3L), hears);
     probe.addPeer(2, addresses.get(2L));
     // For all that member 2 knows, this is its next leader.
-    eventually(() -> probe.isReachable(2));
+    await(() -> probe.isReachable(2));
     assertThat(fetch(member(9), addresses.get(3L), 2, 1)).contains("not a member of the group");
 
     hears.refused.clear();
@@ -317,7 +307,7 @@ class RemovedMemberTest {
     awaitCaughtUp(2, 3);
     stop(2);
     stop(3);
-    eventually(() -> leader(2).status().leader() == 0);
+    await(() -> leader(2).status().leader() == 0);
     RaftHost survivor = hosts.get(1L).host();
     survivor.recover(survivor.planRecovery(2, 0).get()).get();
     for (long group : GROUPS) {
@@ -331,12 +321,12 @@ class RemovedMemberTest {
 
     start(2);
     start(3);
-    eventually(() -> sleepingGroups(2) > 0 && sleepingGroups(3) > 0);
+    await(() -> sleepingGroups(2) > 0 && sleepingGroups(3) > 0);
     start(1);
     for (long id = 2; id <= 3; id++) {
       RaftNode<Long> old = hosts.get(id).group(2);
-      eventually(() -> old.status().foundingConflict().startsWith("this replica is superseded"));
-      eventually(() -> old.status().leader() == 0);
+      await(() -> old.status().foundingConflict().startsWith("this replica is superseded"));
+      await(() -> old.status().leader() == 0);
       assertThat(hosts.get(id).group(1).status().foundingConflict()).isEmpty();
     }
     assertThat(leader(2).status().foundingConflict()).contains("holds a superseded replica");

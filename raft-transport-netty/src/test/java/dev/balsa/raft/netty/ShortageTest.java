@@ -2,7 +2,7 @@
 package dev.balsa.raft.netty;
 
 import static dev.balsa.raft.contract.RecordingListener.await;
-import static dev.balsa.raft.netty.NettyTransportTest.awaitTrue;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Timeout;
 /**
  * What becomes of a transport when the system has no more files or threads to give, for a while.
  */
-@Timeout(120)
+@Timeout(300)
 class ShortageTest {
   private static final long CLUSTER = 77;
   private static final MemberId ONE = new MemberId(0xfade, 10);
@@ -82,7 +82,7 @@ class ShortageTest {
   void aPeerIsReachedOnceThereAreSocketsAgain() throws Exception {
     missing.set(3);
     introduce();
-    awaitTrue(() -> one.isReachable(2));
+    await(() -> one.isReachable(2));
     assertThat(one.metrics().peers().get(0).failedConnects()).isEqualTo(3);
     Message message = new TimeoutNow(new Route(ONE, TWO), 1);
     one.send(5, message);
@@ -93,7 +93,7 @@ class ShortageTest {
   @Test
   void aFetchWithoutASocketFails() throws Exception {
     introduce();
-    awaitTrue(() -> one.isReachable(2));
+    await(() -> one.isReachable(2));
     missing.set(1);
     MemorySnapshot.Receiver receiver = new MemorySnapshot.Receiver();
     one.fetchSnapshot(new SnapshotRequest(5, TWO, MemorySnapshot.METADATA.id()), receiver);

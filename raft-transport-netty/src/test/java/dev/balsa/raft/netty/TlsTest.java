@@ -2,6 +2,7 @@
 package dev.balsa.raft.netty;
 
 import static dev.balsa.raft.contract.RecordingListener.await;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -43,7 +44,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Who is believed to be a member. */
-@Timeout(120)
+@Timeout(300)
 class TlsTest {
   private static final long CLUSTER = 77;
   private static final MemberId ONE = new MemberId(1, 10);
@@ -231,9 +232,7 @@ class TlsTest {
   }
 
   private void nobodyIsHeard() {
-    while (one.metrics().malformedConnections() < 3) {
-      Thread.onSpinWait();
-    }
+    await(() -> one.metrics().malformedConnections() >= 3);
     assertThat(listener.handshakes).isEmpty();
   }
 
@@ -264,9 +263,7 @@ class TlsTest {
     RecordingListener hears = new RecordingListener();
     NettyTransport two = start(TWO, authority.certificates("127.0.0.2"), hears);
     one.addPeer(2, "127.0.0.1:" + two.boundAddress().getPort());
-    while (one.metrics().peers().get(0).failedConnects() < 3) {
-      Thread.onSpinWait();
-    }
+    await(() -> one.metrics().peers().get(0).failedConnects() >= 3);
     assertThat(hears.handshakes).isEmpty();
   }
 

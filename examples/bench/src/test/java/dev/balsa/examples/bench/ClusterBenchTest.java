@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.bench;
 
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -58,13 +59,15 @@ class ClusterBenchTest {
             .redirectErrorStream(true)
             .redirectOutput(directory.resolve("log").toFile())
             .start();
-    int attempts = 0;
-    while (run("--ops=put", "--seconds=0.01", "--warm-up=0", "--rounds=1", "--clients=1") != 0) {
-      assertThat(member.isAlive() && ++attempts < 300)
-          .as("the member serves: %s%n%s", err, Files.readString(directory.resolve("log")))
-          .isTrue();
-      Thread.sleep(100);
-    }
+    await(
+        "the member serves",
+        () -> {
+          assertThat(member.isAlive())
+              .as("the member runs: %s%n%s", err, Files.readString(directory.resolve("log")))
+              .isTrue();
+          return run("--ops=put", "--seconds=0.01", "--warm-up=0", "--rounds=1", "--clients=1")
+              == 0;
+        });
     out.getBuffer().setLength(0);
     err.getBuffer().setLength(0);
   }
@@ -133,9 +136,7 @@ class ClusterBenchTest {
           CompletableFuture.supplyAsync(
               () -> run("--ops=put", "--clients=4", "--seconds=4", "--warm-up=0", "--rounds=1"));
       // Not before the load has begun: a cluster that was never there is told of in other words.
-      while (revision(channel) == before && !exit.isDone()) {
-        Thread.sleep(10);
-      }
+      await(() -> revision(channel) != before || exit.isDone());
       member.destroyForcibly();
       assertThat(exit.get()).isEqualTo(1);
       assertThat(err.toString()).contains("requests failed, the first: UNAVAILABLE");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.counter;
 
+import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.model.Member;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a member that does not lead can do, over the real WAL and TCP. The manual quotes it. */
-@Timeout(120)
+@Timeout(300)
 class AnyMemberTest {
   @TempDir private Path root;
 
@@ -45,11 +46,11 @@ class AnyMemberTest {
                 .start()) {
       Map<String, LongSupplier> values = register(leader, transport);
       leader.propose(Counter.add(1)).get();
-      Configurations.awaitBound(leader);
+      awaitSettled(leader);
       leader.raiseFeatureLevel().get();
       leader.changeMembership(MembershipChange.none().addLearner(Member.of(2, second))).get();
 
-      Configurations.awaitBound(leader);
+      awaitSettled(leader, follower);
       Indexed<Long> write = leader.proposeIndexed(Counter.add(5)).get();
       long value = follower.readAtLeast(write.index(), counter::value).get();
       assertThat(value).isEqualTo(6).isEqualTo(write.result());

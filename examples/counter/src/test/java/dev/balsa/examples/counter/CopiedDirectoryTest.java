@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.counter;
 
+import static dev.balsa.raft.waiting.GroupWaits.awaitServed;
+import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.netty.NettyTransport;
@@ -17,8 +20,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -68,22 +69,15 @@ class CopiedDirectoryTest {
     started.clear();
   }
 
-  private static void await(BooleanSupplier condition) {
-    while (!condition.getAsBoolean()) {
-      assertThat(Thread.currentThread().isInterrupted()).as("timed out").isFalse();
-      LockSupport.parkNanos(10_000_000);
-    }
-  }
-
   private static void awaitWrite(RaftNode<Long> node) {
-    await(() -> node.propose(Counter.add(1)).exceptionally(failure -> null).join() != null);
+    awaitServed(() -> node.propose(Counter.add(1)));
   }
 
   private void foundAndStop() throws IOException {
     for (long id = 1; id <= 3; id++) {
       start(id);
     }
-    await(() -> started.stream().allMatch(node -> node.status().membership().featureLevel() > 0));
+    awaitSettled(started);
     started.forEach(CopiedDirectoryTest::awaitWrite);
     stopAll();
   }

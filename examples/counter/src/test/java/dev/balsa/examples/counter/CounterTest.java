@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.counter;
 
+import static dev.balsa.raft.waiting.Waits.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.testkit.FreePorts;
@@ -100,11 +101,7 @@ class CounterTest {
 
     /** The number in the answer; asks again while the answer is that it was not done. */
     long settled(String line) throws IOException {
-      String answer = ask(line);
-      while (answer.startsWith("not done")) {
-        answer = ask(line);
-      }
-      return Long.parseLong(answer);
+      return Long.parseLong(awaitValue(() -> ask(line), answer -> !answer.startsWith("not done")));
     }
 
     /** Adds to {@code before}, and looks before it tries again. */

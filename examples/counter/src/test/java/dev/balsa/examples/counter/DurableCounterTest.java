@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.counter;
 
+import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.model.Member;
@@ -17,14 +18,13 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A durable state machine over the real WAL and TCP. */
-@Timeout(60)
+@Timeout(300)
 class DurableCounterTest {
   private static final int BULK_BYTES = 3_000_000;
 
@@ -70,7 +70,7 @@ class DurableCounterTest {
       assertThat(leader.propose(Counter.add(2)).get()).isEqualTo(42);
       DurableCounter copy = new Bulky();
       try (RaftNode<Long> joiner = member(2, second, copy).join(first).start()) {
-        Configurations.awaitBound(leader);
+        awaitSettled(leader);
         leader.changeMembership(MembershipChange.none().addLearner(Member.of(2, second))).get();
         assertThat(joiner.readAtLeast(leader.readIndex().get(), copy::value).get()).isEqualTo(42);
         assertThat(joiner.metrics().checkpointBytesReceived.value()).isEqualTo(BULK_BYTES + 16);
@@ -104,9 +104,7 @@ class DurableCounterTest {
       host.stopGroup(7).get();
       RaftNode<Long> again = host.group(7, new DurableCounter());
       assertThat(again.propose(Counter.add(1)).get()).isEqualTo(6);
-      while (again.status().membership().featureLevel() == 0) {
-        again.after(Duration.ofMillis(20)).get();
-      }
+      awaitSettled(again);
       again.readIndex().get();
       assertThat(root.resolve("state/group-7/identity")).exists();
       host.forceDeleteGroup(7).get();

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.counter;
 
+import static dev.balsa.raft.waiting.GroupWaits.awaitServed;
+import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.model.Member;
@@ -19,8 +22,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -31,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Which recovered directories stop a quorum and which do not, with the real WAL and sockets. */
 @Tag("slow")
-@Timeout(120)
+@Timeout(300)
 class FencingTest {
   @TempDir Path root;
   private final List<Server> started = new ArrayList<>();
@@ -43,7 +44,7 @@ class FencingTest {
     }
 
     void awaitWrite() {
-      await(() -> node.propose(Counter.add(1)).exceptionally(failure -> null).join() != null);
+      awaitServed(() -> node.propose(Counter.add(1)));
     }
 
     /** Waits until three more attempts to connect have failed. */
@@ -68,10 +69,8 @@ class FencingTest {
     for (long id = 1; id <= 3; id++) {
       start(id);
     }
-    for (Server server : started) {
-      await(() -> server.node.status().membership().featureLevel() >= 3);
-      server.awaitWrite();
-    }
+    awaitSettled(started.stream().map(Server::node).toList());
+    started.forEach(Server::awaitWrite);
     stopAll();
   }
 
@@ -107,13 +106,6 @@ class FencingTest {
     Server server = new Server(host, transport, host.group(1, new Counter()));
     started.add(server);
     return server;
-  }
-
-  private static void await(BooleanSupplier condition) {
-    while (!condition.getAsBoolean()) {
-      assertThat(Thread.currentThread().isInterrupted()).as("timed out").isFalse();
-      LockSupport.parkNanos(10_000_000);
-    }
   }
 
   private OfflineRecovery offline(String directory) {
@@ -182,10 +174,7 @@ class FencingTest {
   }
 
   private static void change(Server server, MembershipChange change) {
-    await(
-        () ->
-            server.node.requestMembershipChange(change).exceptionally(failure -> null).join()
-                != null);
+    awaitServed(() -> server.node.requestMembershipChange(change));
   }
 
   @Test

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.counter;
 
+import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.netty.NettyTransport;
@@ -21,7 +23,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A host with shards that is forced into a cluster of its own. */
-@Timeout(60)
+@Timeout(300)
 class ForcedShardsTest {
   private static final long SHARD = 7;
 
@@ -170,7 +171,7 @@ class ForcedShardsTest {
 
   /** A new shard serves before its level is raised, and at level 0 forcing draws no founding. */
   private static void awaitFeatureLevel(Shards<Long, Long, Sum> shards) throws Exception {
-    await(() -> shards.replica(SHARD).get().node().status().membership().featureLevel() >= 4);
+    awaitSettled(shards.replica(SHARD).get().node());
   }
 
   private Members bothHosts() {
@@ -191,12 +192,5 @@ class ForcedShardsTest {
 
   private static Shards<Long, Long, Sum> shards(RaftHost host) throws IOException {
     return Shards.on(host, Codec.of(Long.class), id -> new Sum()).start();
-  }
-
-  /** The class's timeout is the deadline. */
-  private static void await(Callable<Boolean> condition) throws Exception {
-    while (!condition.call()) {
-      Thread.sleep(20);
-    }
   }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.counter;
 
+import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.model.Member;
@@ -26,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A leader-only job, automatic promotion and priorities over the real WAL and TCP. */
 @Tag("slow")
-@Timeout(120)
+@Timeout(300)
 @SuppressWarnings("FutureReturnValueIgnored") // a job's refused proposal needs no handling
 class LeadershipTest {
   private static final class Job implements NodeListener {
@@ -79,15 +81,15 @@ class LeadershipTest {
       first.started.complete(leader);
       second.started.complete(joiner);
       leader.propose(Counter.add(0)).get();
-      Configurations.awaitBound(leader);
+      awaitSettled(leader);
       Member member = Member.of(2, address).withPriority(1).withAutoPromote();
       leader.changeMembership(MembershipChange.none().addLearner(member)).get();
 
       assertThat(second.firstTerm.get()).isGreaterThan(first.firstTerm.get());
       long before = joiner.read(counter::value).get();
-      joiner.after(Duration.ofMillis(500)).get();
+
       assertThat(before).isPositive();
-      assertThat(joiner.propose(Counter.add(0)).get()).isGreaterThan(before);
+      await("the job runs on the new leader", () -> joiner.propose(Counter.add(0)).get() > before);
     }
     for (Job job : List.of(first, second)) {
       assertThat(String.join(" ", job.events) + " ").matches("(ready lost )+");

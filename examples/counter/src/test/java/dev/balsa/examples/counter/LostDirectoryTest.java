@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.counter;
 
+import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.model.Membership;
@@ -19,7 +21,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A member with a durable state machine loses its state in each way, over the real WAL and TCP. */
 @Tag("slow")
-@Timeout(120)
+@Timeout(300)
 class LostDirectoryTest {
   @TempDir Path root;
 
@@ -59,13 +60,6 @@ class LostDirectoryTest {
             .bootstrap(members)
             .start());
     return nodes.get(id);
-  }
-
-  private void await(BooleanSupplier condition) {
-    while (!condition.getAsBoolean()) {
-      assertThat(Thread.currentThread().isInterrupted()).as("timed out").isFalse();
-      nodes.get(1L).after(Duration.ofMillis(10)).join();
-    }
   }
 
   /** Waits until member 3 is a voter and has applied a new write. */
@@ -130,6 +124,7 @@ class LostDirectoryTest {
     for (long id = 1; id <= 3; id++) {
       start(id);
     }
+    awaitSettled(nodes.values());
     awaitVoter();
 
     // The log is emptied, and the database is ahead of the new one.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.counter;
 
+import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -22,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the code that the README and the membership and security pages quote. */
-@Timeout(120)
+@Timeout(300)
 class ManualExamplesTest {
   @Test
   void aNodeServesRequestsAndAdmitsAMember(@TempDir Path root) throws Exception {
@@ -59,12 +61,11 @@ class ManualExamplesTest {
             .join(seed) // asked only until this node is a member
             .start();
     try (joiner) {
-      Configurations.awaitBound(leader);
+      awaitSettled(leader);
       leader.changeMembership(MembershipChange.none().addLearner(Member.of(4, address))).get();
-      Configurations.awaitBound(leader);
-      do {
-        joiner.readIndex().get();
-      } while (!tryPromote(leader));
+      awaitSettled(leader, joiner);
+      joiner.readIndex().get();
+      await(() -> tryPromote(leader));
       assertThat(joiner.propose(Counter.add(2)).get()).isEqualTo(7);
       assertThat(leader.status().membership().voters().contains(4)).isTrue();
     }

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.counter;
 
+import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static dev.balsa.raft.waiting.Waits.await;
+import static dev.balsa.raft.waiting.Waits.awaitNonNull;
+import static dev.balsa.raft.waiting.Waits.awaitSuccess;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -25,8 +29,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -73,7 +75,8 @@ class MovingHouseTest {
   }
 
   private RaftNode<Long> leader() throws Exception {
-    return await(
+    return awaitNonNull(
+        "a leader",
         () ->
             nodes.values().stream()
                 .filter(node -> node.status().role() == RoleType.LEADER)
@@ -81,38 +84,18 @@ class MovingHouseTest {
                 .orElse(null));
   }
 
-  private static <T> T await(Callable<T> question) throws Exception {
-    T answer = question.call();
-    while (answer == null) {
-      TimeUnit.MILLISECONDS.sleep(20);
-      answer = question.call();
-    }
-    return answer;
+  private static boolean isRefusal(Exception failure) {
+    return failure.getCause() instanceof RefusedException;
   }
 
   /** Asks whoever leads until it is done: each refusal says that nothing was changed. */
   private Membership change(MembershipChange change) throws Exception {
-    return await(
-        () -> {
-          try {
-            return leader().changeMembership(change).join();
-          } catch (CompletionException e) {
-            assertThat(e.getCause()).isInstanceOf(RefusedException.class);
-            return null;
-          }
-        });
+    return awaitSuccess(() -> leader().changeMembership(change).get(), MovingHouseTest::isRefusal);
   }
 
   private long add(long amount) throws Exception {
-    return await(
-        () -> {
-          try {
-            return leader().propose(Counter.add(amount)).join();
-          } catch (CompletionException e) {
-            assertThat(e.getCause()).isInstanceOf(RefusedException.class);
-            return null;
-          }
-        });
+    return awaitSuccess(
+        () -> leader().propose(Counter.add(amount)).get(), MovingHouseTest::isRefusal);
   }
 
   @Test
@@ -120,6 +103,7 @@ class MovingHouseTest {
     for (long id = 1; id <= 3; id++) {
       nodes.put(id, builder(id).bootstrap(first(), "counter").start());
     }
+    awaitSettled(nodes.values());
     assertThat(add(5)).isEqualTo(5);
 
     // It knows one address, and learns the rest: the cluster's id and where the others are.
@@ -132,7 +116,7 @@ class MovingHouseTest {
     RaftNode<Long> old = leader();
     Membership without = change(MembershipChange.none().remove(old.self().id()));
     assertThat(without.contains(old.self().id())).isFalse();
-    await(() -> old.state() == NodeState.REMOVED ? true : null);
+    await(() -> old.state() == NodeState.REMOVED);
     old.close();
     nodes.remove(old.self().id());
     assertThat(add(3)).isEqualTo(8);
@@ -157,6 +141,7 @@ class MovingHouseTest {
     for (long id = 1; id <= 3; id++) {
       nodes.put(id, builder(id).bootstrap(first(), "counter").start());
     }
+    awaitSettled(nodes.values());
     assertThat(add(5)).isEqualTo(5);
     nodes.remove(3L).close();
     addresses.put(3L, addresses.get(4L));
@@ -188,6 +173,7 @@ class MovingHouseTest {
       }
       nodes.put(id, builder(id).bootstrap(members, "counter").start());
     }
+    awaitSettled(nodes.values());
     assertThat(add(5)).isEqualTo(5);
     change(MembershipChange.none().updateContext(3, addresses.get(3L)));
   }

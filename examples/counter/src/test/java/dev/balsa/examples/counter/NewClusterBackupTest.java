@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.counter;
 
+import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static dev.balsa.raft.waiting.Waits.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.backup.Backup;
@@ -22,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-@Timeout(120)
+@Timeout(300)
 class NewClusterBackupTest {
   @TempDir Path root;
 
@@ -70,8 +72,7 @@ class NewClusterBackupTest {
         var two = builder(2, members, "new-").preset().restore(backup).start()) {
       try (var three = builder(3, members, "new-").preset().restore(backup).start()) {
         assertThat(three.propose(Counter.add(1)).get()).isEqualTo(6);
-        awaitVote(one, three);
-        awaitVote(two, three);
+        awaitSettled(one, two, three);
       }
       try (var emptied = builder(3, members, "emptied-").preset().start()) {
         awaitVote(one, emptied);
@@ -83,11 +84,9 @@ class NewClusterBackupTest {
     }
   }
 
-  private static void awaitVote(RaftNode<Long> observer, RaftNode<Long> member)
-      throws InterruptedException {
-    while (!observer.status().membership().binds(member.self())
-        || !observer.status().membership().isVoter(member.self().id())) {
-      Thread.sleep(20);
-    }
+  private static void awaitVote(RaftNode<Long> observer, RaftNode<Long> member) {
+    awaitValue(
+        () -> observer.status().membership(),
+        known -> known.binds(member.self()) && known.isVoter(member.self().id()));
   }
 }

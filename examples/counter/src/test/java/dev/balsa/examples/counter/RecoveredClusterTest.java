@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.counter;
 
+import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static dev.balsa.raft.waiting.Waits.await;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.model.Membership;
-import dev.balsa.raft.model.Status;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftNode;
@@ -24,7 +24,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -33,7 +32,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Offline recovery of a durable state machine, over the real WAL and TCP. */
-@Timeout(120)
+@Timeout(300)
 class RecoveredClusterTest {
   @TempDir Path root;
 
@@ -81,22 +80,13 @@ class RecoveredClusterTest {
         "1=" + FreePorts.address(), "2=" + FreePorts.address(), "3=" + FreePorts.address());
   }
 
-  private static void await(RaftNode<Long> node, Predicate<Membership> condition) throws Exception {
-    // A configuration shows in the status when it is appended; a snapshot needs it applied.
-    for (Status now = node.status();
-        !condition.test(now.membership()) || now.appliedIndex() < now.membership().id().index();
-        now = node.status()) {
-      node.after(Duration.ofMillis(20)).get();
-    }
-  }
-
   @Test
   @Tag("slow")
   void aSurvivorGrowsBackAndTheClusterMoves() throws Exception {
     Members first = Members.of("1=" + FreePorts.address());
     RaftNode<Long> founder = start("log1", "state1", 1, first, each -> each.bootstrap(first));
     founder.propose(Counter.add(40)).get();
-    await(founder, membership -> membership.featureLevel() > 0);
+    awaitSettled(founder);
     founder.readIndex().get();
     founder.takeSnapshot().get();
     founder.propose(Counter.add(2)).get();
@@ -116,9 +106,8 @@ class RecoveredClusterTest {
     for (long id = 2; id <= 3; id++) {
       start("log" + id, "state" + id, id, members, each -> each.join(members.addresses().get(1L)));
     }
-    for (RaftNode<Long> node : running) {
-      await(node, membership -> membership.voters().size() == 3);
-    }
+    await(() -> survivor.status().membership().voters().size() == 3);
+    awaitSettled(running);
     stop();
 
     Members moved = three();
@@ -133,7 +122,7 @@ class RecoveredClusterTest {
       DurableCounter counter = counters.get(id - 2);
       start("log" + id, "state" + id, id, moved, each -> each.stateMachine(counter));
     }
-    await(running.get(0), membership -> running.get(0).status().leader() != 0);
+    awaitSettled(running);
     assertThat(running.get(0).read(counters.get(0)::value).get()).isEqualTo(43);
   }
 

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.counter;
 
+import static dev.balsa.raft.waiting.GroupWaits.awaitServed;
+import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -20,8 +23,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -73,13 +74,6 @@ class RepairTest {
     nodes.clear();
   }
 
-  private static void await(BooleanSupplier condition) {
-    while (!condition.getAsBoolean()) {
-      assertThat(Thread.currentThread().isInterrupted()).as("timed out").isFalse();
-      LockSupport.parkNanos(10_000_000);
-    }
-  }
-
   /** Null while the member cannot answer. */
   private Long value(int id) {
     return nodes.get(id).read(counters.get(id)::value).exceptionally(failure -> null).join();
@@ -89,18 +83,17 @@ class RepairTest {
   private long fill() throws IOException {
     addresses = List.of(FreePorts.address(), FreePorts.address(), FreePorts.address());
     startAll();
-    await(
-        () -> nodes.values().stream().allMatch(at -> at.status().membership().featureLevel() > 0));
+    awaitSettled(nodes.values());
     for (int i = 1; i <= 4; i++) {
       byte[] command = Counter.add(AMOUNT + i);
       // One that is repeated after an unknown outcome only changes the sum.
-      await(() -> nodes.get(1).propose(command).exceptionally(failure -> null).join() != null);
+      awaitServed(() -> nodes.get(1).propose(command));
     }
     await(() -> value(1) != null && Stream.of(1, 2, 3).map(this::value).distinct().count() == 1);
     return counters.get(1).value();
   }
 
-  private void awaitValue(long sum) {
+  private void awaitSum(long sum) {
     for (int id : nodes.keySet()) {
       await(() -> value(id) != null && nodes.get(id).repairs().isEmpty());
       assertThat(counters.get(id).value()).isEqualTo(sum);
@@ -141,7 +134,7 @@ class RepairTest {
 
     repair = true;
     startAll();
-    awaitValue(sum);
+    awaitSum(sum);
     await(() -> nodes.values().stream().allMatch(at -> at.metrics().entriesRepaired.value() > 0));
     for (int id = 1; id <= 3; id++) {
       File directory = root.resolve("m" + id).toFile();
@@ -151,7 +144,7 @@ class RepairTest {
     stopAll();
     repair = false;
     startAll();
-    awaitValue(sum);
+    awaitSum(sum);
   }
 
   @Test
@@ -164,11 +157,11 @@ class RepairTest {
     }
     start(1);
     await(() -> nodes.values().stream().allMatch(at -> at.metrics().repairsCompleted.value() > 0));
-    awaitValue(sum);
+    awaitSum(sum);
 
     stopAll();
     repair = false;
     startAll();
-    awaitValue(sum);
+    awaitSum(sum);
   }
 }

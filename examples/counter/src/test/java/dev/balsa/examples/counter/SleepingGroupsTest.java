@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.counter;
 
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.model.RoleType;
@@ -95,9 +96,8 @@ class SleepingGroupsTest {
     for (int first = 1; first <= GROUPS; first += BATCH) {
       addGroups(first, Math.min(GROUPS, first + BATCH - 1), members);
       // Few groups are awake at a time, as in a service that has grown.
-      while (servers.get(0).sleeping.getAsLong() < first - BATCH) {
-        Thread.sleep(10);
-      }
+      int earlier = first - BATCH;
+      await(() -> servers.get(0).sleeping.getAsLong() >= earlier);
     }
     awaitSleep("the last was added");
     assertThat(servers.get(0).nodes.get(0).propose(Counter.add(5)).get()).isEqualTo(5);
@@ -124,9 +124,7 @@ class SleepingGroupsTest {
 
   private void awaitSleep(String after) throws InterruptedException {
     long start = System.nanoTime();
-    while (!isAllLedAndAsleep()) {
-      Thread.sleep(100);
-    }
+    await(() -> isAllLedAndAsleep());
     if (IDLE_SECONDS > 0) {
       double seconds = (System.nanoTime() - start) / 1e9;
       long before = cpuNanos();

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.admin;
 
+import static dev.balsa.raft.waiting.Waits.await;
+import static dev.balsa.raft.waiting.Waits.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -93,14 +95,9 @@ class AdminToolTest {
         .toList();
   }
 
-  /** The column is empty while the catalog elects a leader. The test's timeout ends the wait. */
-  private List<String> draining() throws InterruptedException {
-    List<String> draining = column("hosts", "draining");
-    while (draining.contains("null")) {
-      Thread.sleep(50);
-      draining = column("hosts", "draining");
-    }
-    return draining;
+  /** The column is empty while the catalog elects a leader. */
+  private List<String> draining() {
+    return awaitValue(() -> column("hosts", "draining"), values -> !values.contains("null"));
   }
 
   /** Stands for a SQL machine whose migration refuses a negative total. */
@@ -191,7 +188,7 @@ class AdminToolTest {
         .containsExactly("" + RaftHost.supportedFeatureLevel());
     fails(1, "raise-version 3 --yes", "supports only");
     run(0, "raise-version 2 --yes");
-    TestCluster.await(() -> column("groups", "version").equals(List.of("2")));
+    await(() -> column("groups", "version").equals(List.of("2")));
     assertThat(column("snapshot", "host")).containsExactly("1", "2", "3", "4");
     fails(1, "snapshot --host 9", "no running replica");
     assertThat(column("repairs", "kind")).isEmpty();
@@ -266,7 +263,7 @@ class AdminToolTest {
     cluster.host(3).stop();
     var catalog = cluster.host(1).shards.catalog();
     var replica = cluster.host(1).shards.replica(7).get().node();
-    TestCluster.await(() -> catalog.status().leader() == 0 && replica.status().leader() == 0);
+    await(() -> catalog.status().leader() == 0 && replica.status().leader() == 0);
     assertThat(column("recover catalog --dry-run --yes", "becomes"))
         .containsExactly("source", "learner", "learner");
     assertThat(errors).contains("are lost", "hosts [2, 3] must be stopped");
@@ -278,12 +275,12 @@ class AdminToolTest {
     assertThat(column("groups", "group")).contains("7", "8");
 
     cluster.restart(2);
-    TestCluster.await(() -> column("unexpected", "host").equals(List.of("2")));
+    await(() -> column("unexpected", "host").equals(List.of("2")));
     assertThat(column("reinstate 7 --host 2 --dry-run", "members")).containsExactly("[1,2]");
     fails(1, "discard 7 --host 1 --yes", "no unexpected replica");
     fails(1, "discard 7 --host 2", "not confirmed");
     run(0, "discard 7 --host 2 --yes");
-    TestCluster.await(() -> column("unexpected", "host").isEmpty());
+    await(() -> column("unexpected", "host").isEmpty());
   }
 
   @Test
@@ -295,7 +292,7 @@ class AdminToolTest {
     client.propose(1L).get();
     assertThatThrownBy(client.propose(Long.MAX_VALUE)::get)
         .hasCauseInstanceOf(OutcomeUnknownException.class);
-    TestCluster.await(() -> column("halted", "member").size() == 3);
+    await(() -> column("halted", "member").size() == 3);
     assertThat(column("halted", "command")).containsOnly("" + Long.MAX_VALUE);
     assertThat(column("halted", "failure").get(0)).contains("long overflow");
     String index = column("halted", "index").get(0);
@@ -306,14 +303,14 @@ class AdminToolTest {
 
     run(0, "restart 7 --host 2");
     fails(1, "restart 8 --host 2", "there is no shard 8");
-    TestCluster.await(() -> column("halted", "member").size() == 3);
+    await(() -> column("halted", "member").size() == 3);
     cluster.host(3).stop();
     fails(2, "skip " + index, "--group");
     fails(1, "skip 1 --group 7 --yes", "is halted at index 1");
     fails(1, "skip " + index + " --group 7", "skips " + Long.MAX_VALUE);
     fails(1, "skip " + index + " --group 7 --yes", "does not answer");
     run(0, "skip " + index + " --group 7 --without 3 --yes");
-    TestCluster.await(() -> column("halted", "member").isEmpty());
+    await(() -> column("halted", "member").isEmpty());
     assertThat(client.proposeOnce("next", 2L).get().value()).isEqualTo(3);
   }
 
@@ -325,7 +322,7 @@ class AdminToolTest {
     var halted = cluster.host(2);
     halted.node.read(() -> halted.machine.total = Long.MAX_VALUE).get();
     TypedClient.of(Codec.LONG, cluster.host(1).node).proposeOnce("first", 5L).get();
-    TestCluster.await(() -> halted.node.haltedEntry().isPresent());
+    await(() -> halted.node.haltedEntry().isPresent());
 
     fails(1, "remove 3 --yes", "member 2 would remain although it is halted");
     run(0, "replace 2 --yes");
@@ -344,13 +341,13 @@ class AdminToolTest {
     assertThat(column("groups", "strict")).containsExactly("true");
 
     assertThat(run(4, "check")).containsPattern("2 +ODD").containsPattern("3 +EQUAL");
-    TestCluster.await(() -> column("members", "problems").get(1).contains("differs"));
+    await(() -> column("members", "problems").get(1).contains("differs"));
     fails(1, "replace 2", "not confirmed");
     fails(1, "replace 9 --yes", "host 9 is unknown");
     run(0, "replace 2 --yes");
     assertThat(odd.node.read(() -> odd.machine.total).get()).isEqualTo(5);
     assertThat(column("check", "outcome")).containsExactly("EQUAL", "EQUAL", "EQUAL");
-    TestCluster.await(() -> odd.node.oddMembers().isEmpty());
+    await(() -> odd.node.oddMembers().isEmpty());
   }
 
   @Test
@@ -361,7 +358,7 @@ class AdminToolTest {
     var odd = cluster.host(2);
     odd.node.read(() -> odd.machine.total = 6).get();
     run(4, "check");
-    TestCluster.await(() -> !odd.node.oddMembers().isEmpty() && odd.node.readyTerm() == 0);
+    await(() -> !odd.node.oddMembers().isEmpty() && odd.node.readyTerm() == 0);
 
     fails(1, "replace 1 --from-odd-leader", "odd member 2");
     run(0, "replace 1 --from-odd-leader --yes");

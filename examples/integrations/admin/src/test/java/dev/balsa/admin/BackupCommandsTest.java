@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.admin;
 
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -192,7 +193,7 @@ class BackupCommandsTest {
     fails(1, "not LOST", "restore %s --shard 7 -y", file);
     fails(1, "hosts [3] hold its data", "restore %s --shard 7 --stopped 3 -y", file);
     cluster.host(3).stop();
-    TestCluster.await(() -> !cluster.host(1).reaches(3) && !cluster.host(2).reaches(3));
+    await(() -> !cluster.host(1).reaches(3) && !cluster.host(2).reaches(3));
     fails(1, "does not hold group 7", "restore %s --shard 7 --stopped 3 -y", other);
     fails(1, "not confirmed", "restore %s --shard 7 --stopped 3", file);
     assertThat(run(0, "restore %s --shard 7 --stopped 3 -y", file)).contains("restored shard 7");
@@ -255,8 +256,7 @@ class BackupCommandsTest {
   @Test
   void needsTheRightToAdministerEachShard() throws Exception {
     start(1, true, (caller, action, group) -> action != Action.ADMINISTER || group != 7);
-    TestCluster.await(
-        () -> cluster.host(1).shards.create(7, Set.of(1L)).handle((it, e) -> e == null).join());
+    await(() -> cluster.host(1).shards.create(7, Set.of(1L)).handle((it, e) -> e == null).join());
     fails(1, "cannot back up group 7: host 1: PERMISSION_DENIED", "backup %s", file);
     assertThat(backups).isEmptyDirectory();
     cluster.host(1).shards.backup(BackupWriter.to(file));

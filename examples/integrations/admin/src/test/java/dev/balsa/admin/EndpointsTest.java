@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.admin;
 
+import static dev.balsa.raft.waiting.Waits.awaitSuccess;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.remote.Authorizer;
@@ -11,7 +12,6 @@ import dev.balsa.remote.proto.HostReport;
 import dev.balsa.remote.proto.Target;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
-@Timeout(120)
+@Timeout(300)
 class EndpointsTest {
   @ParameterizedTest
   @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
@@ -58,19 +58,11 @@ class EndpointsTest {
               .address;
       Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.1 pod-0.invalid\n");
       System.setProperty("jdk.net.hosts.file", hosts.toString());
-      HostReport report = null;
-      while (report == null) {
-        try {
-          report =
-              endpoints
-                  .stub(address.replace("127.0.0.1", "pod-0.invalid"))
-                  .inspect(Target.getDefaultInstance())
-                  .get();
-        } catch (ExecutionException e) {
-          assertThat(e).hasMessageContaining("UNAVAILABLE");
-          Thread.sleep(50);
-        }
-      }
+      String named = address.replace("127.0.0.1", "pod-0.invalid");
+      HostReport report =
+          awaitSuccess(
+              () -> endpoints.stub(named).inspect(Target.getDefaultInstance()).get(),
+              failure -> failure.toString().contains("UNAVAILABLE"));
       assertThat(report.getId()).isEqualTo(1);
     } finally {
       System.clearProperty("jdk.net.hosts.file");

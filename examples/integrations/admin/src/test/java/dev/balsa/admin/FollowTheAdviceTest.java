@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.admin;
 
+import static dev.balsa.raft.waiting.Waits.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -114,18 +115,8 @@ class FollowTheAdviceTest {
     return commands;
   }
 
-  private Invocation awaitStatus(Predicate<Invocation> condition) throws InterruptedException {
-    long start = System.nanoTime();
-    while (true) {
-      Invocation status = admin("status");
-      if (condition.test(status)) {
-        return status;
-      }
-      assertThat(Duration.ofNanos(System.nanoTime() - start))
-          .as("%s", status)
-          .isLessThan(Duration.ofMinutes(2));
-      Thread.sleep(500);
-    }
+  private Invocation awaitStatus(Predicate<Invocation> condition) {
+    return awaitValue(() -> admin("status"), condition);
   }
 
   private void create(long shard, String on, long amount) throws Exception {

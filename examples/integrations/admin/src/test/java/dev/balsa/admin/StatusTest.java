@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.admin;
 
+import static dev.balsa.raft.waiting.Waits.await;
+import static dev.balsa.raft.waiting.Waits.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -51,10 +53,8 @@ class StatusTest {
     return Invocation.of(command + " -e " + cluster.host(1).address);
   }
 
-  private void awaitProblems(String... names) throws InterruptedException {
-    while (!admin("status --json").column("name").equals(List.of(names))) {
-      Thread.sleep(200);
-    }
+  private void awaitProblems(String... names) {
+    awaitValue(() -> admin("status --json").column("name"), List.of(names)::equals);
   }
 
   @Test
@@ -95,16 +95,18 @@ class StatusTest {
       cluster.restart(id);
     }
     awaitProblems("too-few-replicas");
-    for (Invocation status = admin("status").exits(6);
-        status.status() != 0;
-        status = admin("status")) {
-      // A promotion is refused until the learner has caught up.
-      commands(status).stream().filter(line -> line.startsWith("promote")).forEach(Invocation::of);
-      Thread.sleep(200);
-    }
+    admin("status").exits(6);
+    await(
+        () -> {
+          Invocation status = admin("status");
+          // A promotion is refused until the learner has caught up.
+          commands(status).stream()
+              .filter(line -> line.startsWith("promote"))
+              .forEach(Invocation::of);
+          return status.status() == 0;
+        });
     assertThat(admin("status").out()).contains("tolerates 1 failure");
-    TestCluster.await(
-        () -> cluster.host(2).machine.total == 5 && cluster.host(3).machine.total == 5);
+    await(() -> cluster.host(2).machine.total == 5 && cluster.host(3).machine.total == 5);
   }
 
   private static List<String> commands(Invocation status) {

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import static dev.balsa.raft.waiting.GroupWaits.awaitServed;
+import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.await;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -33,7 +37,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -126,7 +129,7 @@ class RollingMigrationTest {
     } finally {
       isDone.set(true);
     }
-    load.get(60, SECONDS); // no request has failed
+    load.get(DEADLINE_SECONDS, SECONDS); // no request has failed
     for (int id : nodes.keySet()) {
       assertMigrated(id, written.get());
     }
@@ -167,7 +170,7 @@ class RollingMigrationTest {
     var unused = nodes.get(1).propose(nodes.get(1).machineControl().orElseThrow().versionEntry(2));
     await(() -> nodes.values().stream().allMatch(node -> node.haltedEntry().isPresent()));
     long index = nodes.get(1).haltedEntry().orElseThrow().index();
-    eventually(() -> nodes.get(1).skipEntry(index, Set.of()).get());
+    awaitServed(() -> nodes.get(1).skipEntry(index, Set.of()));
     for (int id : nodes.keySet()) {
       assertThat(rows(id, "SELECT * FROM authors")).containsExactly("1,ann@example.org");
     }
@@ -216,7 +219,7 @@ class RollingMigrationTest {
   }
 
   private void assertAllAgree() throws Exception {
-    assertThat(nodes.get(1).checkState().get(60, SECONDS).verdict())
+    assertThat(nodes.get(1).checkState().get(DEADLINE_SECONDS, SECONDS).verdict())
         .isEqualTo(StateCheck.Verdict.EQUAL);
     assertThat(nodes.values()).allMatch(node -> node.state() == NodeState.RUNNING);
   }
@@ -273,6 +276,7 @@ class RollingMigrationTest {
     for (int id = 1; id <= 3; id++) {
       nodes.put(id, builder(id).bootstrap(founders()).start());
     }
+    awaitSettled(nodes.values());
     rows(1, POSTS);
   }
 
@@ -286,7 +290,7 @@ class RollingMigrationTest {
   private void restart(int id) throws Exception {
     stop(id);
     RaftNode<Applied<Long>> node = builder(id).bootstrap(founders()).start();
-    eventually(() -> node.readIndex().get());
+    awaitServed(() -> node.readIndex());
     nodes.put(id, node);
   }
 
@@ -304,7 +308,7 @@ class RollingMigrationTest {
   private void join(int id) throws Exception {
     nodes.put(id, builder(id).join(address(1)).start());
     MembershipChange change = MembershipChange.none().addLearner(Member.of(id, address(id)));
-    eventually(() -> nodes.get(1).requestMembershipChange(change).get());
+    awaitServed(() -> nodes.get(1).requestMembershipChange(change));
     rows(id, POSTS);
   }
 
@@ -340,7 +344,7 @@ class RollingMigrationTest {
     await(
         () -> {
           try {
-            nodes.get(id).raiseApplicationVersion(2).get(60, SECONDS);
+            nodes.get(id).raiseApplicationVersion(2).get(DEADLINE_SECONDS, SECONDS);
             return true;
           } catch (ExecutionException e) {
             if (e.getCause() instanceof RefusedException refused && refused.code().isEmpty()) {
@@ -353,24 +357,6 @@ class RollingMigrationTest {
 
   private List<String> rows(int id, String select) throws Exception {
     Scripted machine = machines.get(id);
-    return eventually(() -> nodes.get(id).read(() -> machine.rows(select)).get());
-  }
-
-  private static <T> T eventually(Callable<T> call) throws Exception {
-    for (long end = System.nanoTime() + SECONDS.toNanos(60); ; Thread.sleep(20)) {
-      try {
-        return call.call();
-      } catch (ExecutionException e) {
-        if (!(e.getCause() instanceof RaftException) || System.nanoTime() > end) {
-          throw e;
-        }
-      }
-    }
-  }
-
-  private static void await(Callable<Boolean> condition) throws Exception {
-    for (long end = System.nanoTime() + SECONDS.toNanos(60); !condition.call(); Thread.sleep(20)) {
-      assertThat(System.nanoTime()).as("the deadline").isLessThan(end);
-    }
+    return awaitServed(() -> nodes.get(id).read(() -> machine.rows(select)));
   }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.await;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -22,7 +24,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -79,13 +80,7 @@ class ShardedMigrationTest {
   }
 
   private static <T> T get(CompletableFuture<T> future) throws Exception {
-    return future.get(60, SECONDS);
-  }
-
-  private static void await(Callable<Boolean> condition) throws Exception {
-    for (long end = System.nanoTime() + SECONDS.toNanos(60); !condition.call(); Thread.sleep(20)) {
-      assertThat(System.nanoTime()).as("the deadline").isLessThan(end);
-    }
+    return future.get(DEADLINE_SECONDS, SECONDS);
   }
 
   @Test

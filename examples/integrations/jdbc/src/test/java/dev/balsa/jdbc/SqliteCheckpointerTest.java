@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -96,12 +97,12 @@ class SqliteCheckpointerTest {
       assertThatThrownBy(
               () -> {
                 checkpointer.afterCommit(); // may already see the failure
-                reported.get(1, TimeUnit.MINUTES);
+                reported.get(DEADLINE_SECONDS, TimeUnit.SECONDS);
                 checkpointer.afterCommit();
               })
           .isInstanceOf(SQLException.class)
           .hasCauseInstanceOf(TransientStorageException.class);
-      assertThat(reported.get(1, TimeUnit.MINUTES))
+      assertThat(reported.get(DEADLINE_SECONDS, TimeUnit.SECONDS))
           .hasMessageContainingAll("cannot copy", file.toString());
     }
   }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.micrometer;
 
+import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -30,14 +32,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-@Timeout(120)
+@Timeout(300)
 class BalsaMetricsTest {
   private final MeterRegistry registry = new SimpleMeterRegistry();
   private ObservedLog log;
@@ -88,12 +89,6 @@ class BalsaMetricsTest {
         .proposeOnce(UUID.randomUUID().toString(), 1L)
         .get()
         .index();
-  }
-
-  private static void await(BooleanSupplier condition) throws InterruptedException {
-    while (!condition.getAsBoolean()) {
-      Thread.sleep(10);
-    }
   }
 
   private double gauge(String name, String... tags) {
@@ -186,9 +181,7 @@ class BalsaMetricsTest {
     try (metrics) {
       metrics.bindTo(registry);
       metrics.bindTo(other);
-      // A new group binds its founder with a change of its own, and refuses others meanwhile.
-      await(() -> node.status().membership().isBound());
-      await(() -> node.status().hardState().commit() >= node.status().membership().id().index());
+      awaitSettled(node);
       node.changeMembership(MembershipChange.none().addLearner(Member.of(2, FreePorts.address())))
           .get();
       await(() -> gauge("peer_connected", "peer", "2") == 0);

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.contract;
 
+import static dev.balsa.raft.waiting.GroupWaits.awaitServed;
+import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,7 +16,6 @@ import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeListener;
-import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RaftNodeBuilder;
 import dev.balsa.raft.node.RecoveryPlan;
@@ -45,10 +47,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -148,18 +148,13 @@ public abstract class MachineContract<
       TypedClient<Visit, Long> client = TypedClient.of(Visit.CODEC, leader);
       client.proposeOnce("a", ALICE).get();
       client.proposeOnce("b", new Visit("bob'; --", Duration.ofMillis(1))).get();
-      while (leader.read(source::online).get().size() > 1) {
-        Thread.sleep(10);
-      }
+      await(() -> leader.read(source::online).get().size() <= 1);
+      awaitSettled(leader);
       leader.raiseApplicationVersion(2).get();
-      while (leader.takeSnapshot().get() >= leader.status().firstIndex()) {
-        Thread.sleep(10);
-      }
+      await(() -> leader.takeSnapshot().get() < leader.status().firstIndex());
       try (var joiner = member(2, second, target).join(first).start()) {
         leader.changeMembership(MembershipChange.none().addLearner(Member.of(2, second))).get();
-        while (joiner.applicationVersion() < 2) {
-          Thread.sleep(10);
-        }
+        await(() -> joiner.applicationVersion() >= 2);
         assertThat(TypedClient.of(Visit.CODEC, joiner).proposeOnce("a", ALICE).get().value())
             .isEqualTo(1);
         assertThat(joiner.metrics().checkpointBytesReceived.value()).isPositive();
@@ -293,9 +288,7 @@ public abstract class MachineContract<
                   acknowledged.set(client.propose(ALICE).join().value());
                 }
               });
-      while (acknowledged.get() < 5 && !writes.isDone()) {
-        Thread.sleep(10);
-      }
+      await(() -> acknowledged.get() >= 5 || writes.isDone());
       before = acknowledged.get();
       try {
         node.backup(BackupWriter.to(file));
@@ -314,24 +307,23 @@ public abstract class MachineContract<
     M joined = machine();
     try (var a = member(2, first, restored).bootstrap(founders).restore(backup).start();
         var b = member(3, second, machine()).bootstrap(founders).restore(backup).start()) {
-      long visits = retry(() -> a.read(() -> restored.visits("alice")));
+      long visits = awaitServed(() -> a.read(() -> restored.visits("alice")));
       assertThat(visits).isBetween(before, acknowledged.get());
-      assertThat(retry(() -> a.read(restored::online))).hasSize(51);
+      assertThat(awaitServed(() -> a.read(restored::online))).hasSize(51);
       assertThat(a.applicationVersion()).isEqualTo(2);
       try (var c = member(4, third, joined).join(first).start()) {
         MembershipChange add = MembershipChange.none().addLearner(Member.of(4, third));
-        retry(
+        awaitServed(
             () ->
                 a.status().membership().contains(4)
                     ? CompletableFuture.completedFuture(true)
                     : (a.readyTerm() > 0 ? a : b).changeMembership(add).thenApply(done -> true));
-        while (c.applicationVersion() < 2) {
-          Thread.sleep(10);
-        }
+        await(() -> c.applicationVersion() >= 2);
         TypedClient<Visit, Long> client = TypedClient.of(Visit.CODEC, c);
         Visit again = new Visit("user 49", Duration.ofDays(1));
-        assertThat(retry(() -> client.proposeOnce("key 49", again)).isDuplicate()).isTrue();
-        assertThat(retry(() -> client.proposeOnce("new", ALICE)).value()).isEqualTo(visits + 1);
+        assertThat(awaitServed(() -> client.proposeOnce("key 49", again)).isDuplicate()).isTrue();
+        assertThat(awaitServed(() -> client.proposeOnce("new", ALICE)).value())
+            .isEqualTo(visits + 1);
       }
     }
     // The same calls at every start: the restore is not repeated over later writes.
@@ -339,21 +331,8 @@ public abstract class MachineContract<
     try (var a = member(2, first, machine()).bootstrap(founders).restore(backup).start();
         var b = member(3, second, restarted).bootstrap(founders).restore(backup).start()) {
       TypedClient<Visit, Long> client = TypedClient.of(Visit.CODEC, a);
-      assertThat(retry(() -> client.proposeOnce("new", ALICE)).isDuplicate()).isTrue();
-      assertThat(retry(() -> b.read(restarted::online))).hasSize(51);
-    }
-  }
-
-  /** Repeats a call that has met an election, until the test's timeout. */
-  private static <T> T retry(Supplier<CompletableFuture<T>> call) throws Exception {
-    for (; ; Thread.sleep(10)) {
-      try {
-        return call.get().get();
-      } catch (ExecutionException e) {
-        if (!(e.getCause() instanceof RaftException)) {
-          throw e;
-        }
-      }
+      assertThat(awaitServed(() -> client.proposeOnce("new", ALICE)).isDuplicate()).isTrue();
+      assertThat(awaitServed(() -> b.read(restarted::online))).hasSize(51);
     }
   }
 

@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Timeout;
@@ -132,11 +131,5 @@ abstract class Applications {
   static boolean isReady(ConfigurableApplicationContext context) {
     return context.getBean(ApplicationAvailability.class).getReadinessState()
         == ReadinessState.ACCEPTING_TRAFFIC;
-  }
-
-  static void await(Callable<Boolean> condition) throws Exception {
-    while (!condition.call()) {
-      Thread.sleep(10);
-    }
   }
 }

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.spring;
 
+import static dev.balsa.raft.waiting.GroupWaits.awaitServed;
+import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static dev.balsa.raft.waiting.Waits.await;
+import static dev.balsa.raft.waiting.Waits.awaitSuccess;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.backup.BackupWriter;
@@ -88,27 +92,14 @@ class PodsTest extends Applications {
   }
 
   /** Repeats a call that an election or another membership change can refuse. */
-  private static void retry(Callable<Future<?>> call) throws Exception {
-    while (true) {
-      try {
-        call.call().get();
-        return;
-      } catch (ExecutionException e) {
-        Thread.sleep(50);
-      }
-    }
+  private static void retry(Callable<Future<?>> call) {
+    awaitSuccess(() -> call.call().get(), ExecutionException.class::isInstance);
   }
 
   @SuppressWarnings("unchecked") // the bean of OneGroup
-  private long addOnce(int pod, String key, long amount) throws InterruptedException {
+  private long addOnce(int pod, String key, long amount) {
     TypedClient<Long, Long> client = pods.get(pod).getBean(TypedClient.class);
-    while (true) {
-      try {
-        return client.proposeOnce(key, amount).get().value();
-      } catch (ExecutionException e) {
-        Thread.sleep(50);
-      }
-    }
+    return awaitServed(() -> client.proposeOnce(key, amount)).value();
   }
 
   /** For four election timeouts. A slow machine can only hide a fault here. */
@@ -153,6 +144,7 @@ class PodsTest extends Applications {
     for (int pod = 0; pod < 3; pod++) {
       awaitVote(pod);
     }
+    awaitSettled(node(0), node(1), node(2));
     assertThat(addOnce(0, "second", 2)).isEqualTo(7);
 
     for (String property : new String[] {from, "balsa.restore-from="}) {
@@ -211,6 +203,7 @@ class PodsTest extends Applications {
     run(1, founders);
     awaitVote(0);
     awaitVote(1);
+    awaitSettled(node(0), node(1));
     retry(() -> node(1).readyTerm() != 0 ? node(1).readIndex() : node(0).transferLeadership(2));
     remove(2);
     run(2, founders);

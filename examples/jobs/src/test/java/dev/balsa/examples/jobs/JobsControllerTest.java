@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.jobs;
 
+import static dev.balsa.raft.waiting.Waits.await;
+import static dev.balsa.raft.waiting.Waits.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.shard.Shards;
@@ -33,10 +35,10 @@ class JobsControllerTest {
             .header("Content-Type", "application/x-www-form-urlencoded")
             .POST(HttpRequest.BodyPublishers.ofString("payload=" + payload))
             .build();
-    HttpResponse<String> response;
-    do {
-      response = http.send(request, HttpResponse.BodyHandlers.ofString());
-    } while (response.statusCode() == 503);
+    HttpResponse<String> response =
+        awaitValue(
+            () -> http.send(request, HttpResponse.BodyHandlers.ofString()),
+            answer -> answer.statusCode() != 503);
     return response.statusCode() + " " + response.body();
   }
 
@@ -53,10 +55,10 @@ class JobsControllerTest {
             "--balsa.node.request-timeout=60s",
             "--server.port=0")) {
       port = host.getEnvironment().getProperty("local.server.port");
-      while (host.getBean(ApplicationAvailability.class).getReadinessState()
-          != ReadinessState.ACCEPTING_TRAFFIC) {
-        Thread.sleep(10);
-      }
+      await(
+          () ->
+              host.getBean(ApplicationAvailability.class).getReadinessState()
+                  == ReadinessState.ACCEPTING_TRAFFIC);
       Shards<?, ?, ?> shards = host.getBean(Shards.class);
       shards.create(1, Set.of(1L)).get();
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.jobs;
 
+import static dev.balsa.raft.waiting.Waits.awaitValue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
@@ -68,21 +69,25 @@ class MonitoringTest {
       Shards<?, ?, ?> shards = service.getBean(Shards.class);
       shards.create(1, Set.of(1L)).get();
       List<String> gauges = gaugesOfTheManual();
-      do {
-        healthy = scrape(port);
-        assertThat(healthy.keySet())
-            .containsAll(gauges.stream().map(MonitoringTest::series).toList());
-      } while (!gauges.stream().allMatch(gauge -> healthy.get(series(gauge)).equals("0.0")));
+      healthy =
+          awaitValue(
+              () -> scrape(port),
+              values -> {
+                assertThat(values.keySet())
+                    .containsAll(gauges.stream().map(MonitoringTest::series).toList());
+                return gauges.stream().allMatch(gauge -> values.get(series(gauge)).equals("0.0"));
+              });
       shards.addHost(2, FreePorts.address()).get();
-      do {
-        withAbsentHost = scrape(port);
-      } while (withAbsentHost.get(series("groups_missing_members")).equals("0.0"));
+      withAbsentHost =
+          awaitValue(
+              () -> scrape(port),
+              values -> !values.get(series("groups_missing_members")).equals("0.0"));
     }
   }
 
   /** The value of each series, with the labels that Prometheus would add. */
   private static Map<String, String> scrape(int port) throws Exception {
-    Thread.sleep(100);
+
     Map<String, String> values = new TreeMap<>(Map.of(UP, "1"));
     URI endpoint = URI.create("http://127.0.0.1:" + port + "/actuator/prometheus");
     try (InputStream body = endpoint.toURL().openConnection(Proxy.NO_PROXY).getInputStream()) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.jobs;
 
+import static dev.balsa.raft.waiting.Waits.await;
+import static dev.balsa.raft.waiting.Waits.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.testkit.FreePorts;
@@ -116,10 +118,12 @@ class StatefulSetTest {
       start("jobs-" + pod, arguments);
     }
     for (int pod : pods) {
-      while (!isReady(pod)) {
-        assertThat(processes.get("jobs-" + pod).isAlive()).as(log("jobs-" + pod)).isTrue();
-        Thread.sleep(250);
-      }
+      await(
+          "pod " + pod + " is ready",
+          () -> {
+            assertThat(processes.get("jobs-" + pod).isAlive()).as(log("jobs-" + pod)).isTrue();
+            return isReady(pod);
+          });
     }
   }
 
@@ -210,10 +214,7 @@ class StatefulSetTest {
     assertThat(log("client")).contains("waiting: 1.");
 
     assertThat(submit(managementPort)).isEqualTo(404);
-    int status;
-    do {
-      status = submit(httpPort);
-    } while (status >= 500);
+    int status = awaitValue(() -> submit(httpPort), code -> code < 500);
     assertThat(status).isEqualTo(200);
 
     String pipe = "\"$0\" --plaintext -e $1 -t 2m backup - >backup.tar && \"$0\" verify backup.tar";

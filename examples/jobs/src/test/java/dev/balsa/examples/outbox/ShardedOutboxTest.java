@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.outbox;
 
+import static dev.balsa.raft.waiting.Waits.await;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -76,10 +77,10 @@ class ShardedOutboxTest {
             "--balsa.wal.segment-bytes=1MB",
             "--balsa.node.request-timeout=60s",
             "--spring.main.web-application-type=none");
-    while (host.getBean(ApplicationAvailability.class).getReadinessState()
-        != ReadinessState.ACCEPTING_TRAFFIC) {
-      Thread.sleep(10);
-    }
+    await(
+        () ->
+            host.getBean(ApplicationAvailability.class).getReadinessState()
+                == ReadinessState.ACCEPTING_TRAFFIC);
     return host;
   }
 
@@ -97,8 +98,6 @@ class ShardedOutboxTest {
 
   private static void awaitEmptyOutbox(Shards<Command, Long, Stock> shards, long shard)
       throws Exception {
-    while (shards.read(shard, Stock::backlog).get() > 0) {
-      Thread.sleep(10);
-    }
+    await(() -> shards.read(shard, Stock::backlog).get() == 0);
   }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.ledger;
 
+import static dev.balsa.raft.waiting.Waits.awaitValue;
+
 import com.sun.net.httpserver.HttpServer;
 import dev.balsa.micrometer.BalsaMetrics;
 import dev.balsa.raft.netty.NettyTransport;
@@ -66,13 +68,7 @@ final class TestMember implements AutoCloseable {
 
   /** Repeats a request while an election leaves it refused or unknown. */
   static String definite(Callable<String> request) throws Exception {
-    long deadline = System.nanoTime() + Duration.ofMinutes(1).toNanos();
-    String reply = request.call();
-    while (reply.matches("50[34] .*") && deadline - System.nanoTime() > 0) {
-      Thread.sleep(20);
-      reply = request.call();
-    }
-    return reply;
+    return awaitValue(request, reply -> !reply.matches("50[34] .*"));
   }
 
   static Members onFreePorts(int count) throws IOException {

@@ -2,6 +2,7 @@
 package dev.balsa.examples.ledger;
 
 import static dev.balsa.examples.ledger.TestMember.definite;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.node.Members;
@@ -57,9 +58,7 @@ class ThreeMembersTest {
     assertThat(definite(() -> member.send("GET", "/shards/" + shard + "/accounts/alice")))
         .isEqualTo("200 {'balance':" + balance + "}");
     for (long gone : deleted) {
-      for (int i = 0; i < 3_000 && !member.ledger.host.isDeleted(gone); i++) {
-        Thread.sleep(20);
-      }
+      await(() -> member.ledger.host.isDeleted(gone));
       member.ledger.host.stopGroup(gone).join(); // runs after the deletion
       assertThat(member.ledger.host.isDeleted(gone)).isTrue();
       assertThat(root.resolve("member-" + id + "/shards/group-" + gone)).doesNotExist();

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.locks;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,7 +18,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -37,7 +38,7 @@ class ScriptTest {
 
   private record Run(Process process, Path log) {
     int exitCode() throws Exception {
-      assertThat(process.waitFor(2, TimeUnit.MINUTES)).as(output()).isTrue();
+      assertThat(process.waitFor(DEADLINE_SECONDS, TimeUnit.SECONDS)).as(output()).isTrue();
       return process.exitValue();
     }
 
@@ -258,14 +259,6 @@ class ScriptTest {
     Run run = new Run(builder.start(), log);
     runs.add(run);
     return run;
-  }
-
-  private static void await(String what, Callable<Boolean> condition) throws Exception {
-    long start = System.nanoTime();
-    while (!condition.call()) {
-      assertThat(System.nanoTime() - start).as(what).isLessThan(TimeUnit.MINUTES.toNanos(2));
-      Thread.sleep(50);
-    }
   }
 
   /** A port whose successors are free too, reserved as {@link FreePorts} does. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.rawnode;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.awaitValue;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -67,17 +69,17 @@ class ScriptTest {
     refusesBadInput();
     commitsTheLargestCommandAndRefusesLargerOnes();
     for (int i = 0; i < 30; i++) {
-      await("200 ok", 1, "PUT", "/kv/count", "" + i);
+      awaitAnswer("200 ok", 1, "PUT", "/kv/count", "" + i);
     }
 
     List<ProcessHandle> members = cluster.descendants().toList();
     cluster.destroy();
-    assertThat(cluster.waitFor(1, TimeUnit.MINUTES)).isTrue();
+    assertThat(cluster.waitFor(DEADLINE_SECONDS, TimeUnit.SECONDS)).isTrue();
     assertThat(members).hasSize(3).noneMatch(ProcessHandle::isAlive);
     refusesTheDirectoryOfAnotherMember();
     start("cluster", directory.toString(), "" + basePort);
-    await("200 green", 3, "GET", "/kv/sky", "");
-    await("200 29", 2, "GET", "/kv/count", "");
+    awaitAnswer("200 green", 3, "GET", "/kv/sky", "");
+    awaitAnswer("200 29", 2, "GET", "/kv/count", "");
 
     joinsFromASnapshotAndReplacesMemberOne();
   }
@@ -98,14 +100,14 @@ class ScriptTest {
 
   private void servesOnEveryMember() throws Exception {
     for (int id = 1; id <= 3; id++) {
-      await("200 ok", id, "PUT", "/kv/sky", "blue " + id);
-      await("200 blue " + id, id % 3 + 1, "GET", "/kv/sky", "");
+      awaitAnswer("200 ok", id, "PUT", "/kv/sky", "blue " + id);
+      awaitAnswer("200 blue " + id, id % 3 + 1, "GET", "/kv/sky", "");
     }
-    await("404 no such key", 1, "GET", "/kv/sea", "");
-    await("409 .*", 2, "PUT", "/kv/sky?expect=red", "black");
+    awaitAnswer("404 no such key", 1, "GET", "/kv/sea", "");
+    awaitAnswer("409 .*", 2, "PUT", "/kv/sky?expect=red", "black");
     // A retry after an unknown outcome may find its own value.
-    await("200 ok|409 .*", 2, "PUT", "/kv/sky?expect=blue%203", "green");
-    await("200 green", 1, "GET", "/kv/sky", "");
+    awaitAnswer("200 ok|409 .*", 2, "PUT", "/kv/sky?expect=blue%203", "green");
+    awaitAnswer("200 green", 1, "GET", "/kv/sky", "");
   }
 
   private void refusesBadInput() throws Exception {
@@ -136,15 +138,15 @@ class ScriptTest {
               limit + 1, limit);
     }
     // At least one of the two forwards it.
-    await("200 ok", 1, "PUT", "/kv/big", largest);
-    await("200 ok", 2, "PUT", "/kv/big", largest);
-    await("200 ok", 3, "PUT", "/kv/big", "small");
+    awaitAnswer("200 ok", 1, "PUT", "/kv/big", largest);
+    awaitAnswer("200 ok", 2, "PUT", "/kv/big", largest);
+    awaitAnswer("200 ok", 3, "PUT", "/kv/big", "small");
   }
 
   private void refusesTheDirectoryOfAnotherMember() throws Exception {
     String data = directory.resolve("1").toString();
     Process member = start("member", data, "0", "4=" + peerAddress(4), "join", peerAddress(2));
-    assertThat(member.waitFor(1, TimeUnit.MINUTES)).isTrue();
+    assertThat(member.waitFor(DEADLINE_SECONDS, TimeUnit.SECONDS)).isTrue();
     assertThat(output()).contains(data + " belongs to member 1; use another");
   }
 
@@ -152,17 +154,17 @@ class ScriptTest {
     String data = directory.resolve("4").toString();
     start("member", data, "" + (basePort + 4), "4=" + peerAddress(4), "join", peerAddress(2));
     changeMembers("add=4@" + peerAddress(4), ".*learners=\\[4]");
-    await("200 green", 4, "GET", "/kv/sky", "");
+    awaitAnswer("200 green", 4, "GET", "/kv/sky", "");
     assertThat(call(4, "GET", "/status", "")).doesNotContain("snapshot=0");
 
     changeMembers("promote=4&remove=1", ".*voters=\\[2, 3, 4] outgoing=\\[] .*");
-    await("200 ok", 4, "PUT", "/kv/sky", "gray");
-    await("200 gray", 3, "GET", "/kv/sky", "");
+    awaitAnswer("200 ok", 4, "PUT", "/kv/sky", "gray");
+    awaitAnswer("200 gray", 3, "GET", "/kv/sky", "");
   }
 
   /** Asks each founder, as only the leader accepts, until member 2 reports this status. */
   private void changeMembers(String query, String status) throws Exception {
-    await(
+    awaitAnswer(
         status,
         () -> {
           for (int id = 1; id <= 3; id++) {
@@ -172,9 +174,9 @@ class ScriptTest {
         });
   }
 
-  private void await(String pattern, int id, String method, String path, String body)
+  private void awaitAnswer(String pattern, int id, String method, String path, String body)
       throws Exception {
-    await(
+    awaitAnswer(
         pattern,
         () -> {
           String answer = call(id, method, path, body);
@@ -185,14 +187,8 @@ class ScriptTest {
         });
   }
 
-  private static void await(String pattern, Callable<String> attempt) throws Exception {
-    long start = System.nanoTime();
-    String answer = attempt.call();
-    while (!answer.matches(pattern) && System.nanoTime() - start < TimeUnit.MINUTES.toNanos(2)) {
-      Thread.sleep(100);
-      answer = attempt.call();
-    }
-    assertThat(answer).matches(pattern);
+  private static void awaitAnswer(String pattern, Callable<String> attempt) throws Exception {
+    awaitValue(attempt, answer -> answer.matches(pattern));
   }
 
   /** Returns the status code and the body. */

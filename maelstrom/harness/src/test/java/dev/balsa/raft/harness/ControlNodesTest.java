@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.harness;
 
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
@@ -137,9 +138,7 @@ class ControlNodesTest {
     Thread thread = new Thread(test);
     thread.start();
     try {
-      while (!output.toString().contains("n0.log n0 is up") && !test.isDone()) {
-        Thread.sleep(10);
-      }
+      await(() -> output.toString().contains("n0.log n0 is up") || test.isDone());
       assertThat(test).as(output.toString()).isNotDone();
     } finally {
       thread.interrupt();
@@ -153,9 +152,7 @@ class ControlNodesTest {
     String line = Files.readAllLines(run.store.resolve("latest/node-logs/n0.log")).get(0);
     long pid = Long.parseLong(line.replace("child ", ""));
     // A zombie that no parent has reaped yet has no command.
-    while (ProcessHandle.of(pid).flatMap(child -> child.info().command()).isPresent()) {
-      Thread.sleep(10);
-    }
+    await(() -> ProcessHandle.of(pid).flatMap(child -> child.info().command()).isEmpty());
     assertThat(run.verdict).as(run.output).isEqualTo("VALID");
   }
 

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.maelstrom;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.awaitValue;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.maelstrom.wire.Envelope;
@@ -17,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -90,7 +94,7 @@ final class LocalNetwork {
   void stop(String name) throws InterruptedException {
     Place place = places.remove(name);
     place.input.shutdown();
-    place.input.awaitTermination(20, TimeUnit.SECONDS);
+    place.input.awaitTermination(DEADLINE_SECONDS, TimeUnit.SECONDS);
     place.node.close();
     place.output.interrupt();
     place.output.join();
@@ -107,7 +111,7 @@ final class LocalNetwork {
     int id = ++lastMessage;
     carry(new Envelope(CLIENT, name, body.put("msg_id", id)));
     while (true) {
-      Envelope answer = answers.poll(20, TimeUnit.SECONDS);
+      Envelope answer = answers.poll(DEADLINE_SECONDS, TimeUnit.SECONDS);
       if (answer == null) {
         throw new AssertionError("no answer to " + body);
       }
@@ -119,16 +123,9 @@ final class LocalNetwork {
   }
 
   /** Sends a request until nobody says that it is temporarily unavailable. */
-  ObjectNode askUntilServed(String name, ObjectNode body) throws InterruptedException {
-    for (int i = 0; i < 100; i++) {
-      ObjectNode answer = ask(name, body);
-      int code = answer.path("code").asInt();
-      if (code != 11 && code != 13) {
-        return answer;
-      }
-      TimeUnit.MILLISECONDS.sleep(50);
-    }
-    throw new AssertionError("never served: " + body);
+  ObjectNode askUntilServed(String name, ObjectNode body) {
+    return awaitValue(
+        () -> ask(name, body), answer -> !Set.of(11, 13).contains(answer.path("code").asInt()));
   }
 
   private void carry(Envelope message) {

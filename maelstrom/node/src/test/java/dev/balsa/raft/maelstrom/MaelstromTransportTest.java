@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.maelstrom;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.contract.MemorySnapshot;
@@ -36,7 +37,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Timeout(120)
+@Timeout(300)
 class MaelstromTransportTest {
   private static final SnapshotRequest REQUEST =
       new SnapshotRequest(5, new MemberId(2, 0), MemorySnapshot.METADATA.id());
@@ -110,7 +111,7 @@ class MaelstromTransportTest {
     snapshot = new MemorySnapshot(size);
     open();
     fetching.fetchSnapshot(REQUEST, receiver);
-    return receiver.outcomes.poll(60, TimeUnit.SECONDS);
+    return receiver.outcomes.poll(DEADLINE_SECONDS, TimeUnit.SECONDS);
   }
 
   @Test
@@ -164,7 +165,7 @@ class MaelstromTransportTest {
     snapshot = null;
     open();
     fetching.fetchSnapshot(new SnapshotRequest(5, new MemberId(2, 0), new EntryId(9, 9)), receiver);
-    assertThat(receiver.outcomes.poll(60, TimeUnit.SECONDS))
+    assertThat(receiver.outcomes.poll(DEADLINE_SECONDS, TimeUnit.SECONDS))
         .hasToString("java.io.IOException: the snapshot 9/9 is gone");
   }
 
@@ -172,7 +173,7 @@ class MaelstromTransportTest {
   void aMemberWithoutNameIsAFailure() throws Exception {
     open();
     fetching.fetchSnapshot(new SnapshotRequest(5, new MemberId(3, 0), new EntryId(9, 9)), receiver);
-    assertThat(receiver.outcomes.poll(60, TimeUnit.SECONDS))
+    assertThat(receiver.outcomes.poll(DEADLINE_SECONDS, TimeUnit.SECONDS))
         .hasToString("java.io.IOException: member 3 has no name here");
   }
 
@@ -197,10 +198,10 @@ class MaelstromTransportTest {
     open();
     fetching.fetchSnapshot(REQUEST, receiver);
     fetching.close();
-    assertThat(receiver.outcomes.poll(60, TimeUnit.SECONDS))
+    assertThat(receiver.outcomes.poll(DEADLINE_SECONDS, TimeUnit.SECONDS))
         .hasToString("java.io.IOException: the transport is closed");
     fetching.fetchSnapshot(REQUEST, receiver);
-    assertThat(receiver.outcomes.poll(60, TimeUnit.SECONDS))
+    assertThat(receiver.outcomes.poll(DEADLINE_SECONDS, TimeUnit.SECONDS))
         .hasToString("java.io.IOException: the transport is closed");
   }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -30,7 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** User code that blocks or throws on a node's threads, with real threads. */
-@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class BlockingTest {
   private static final long ID = 61;
 
@@ -100,7 +102,7 @@ class BlockingTest {
   private static void assertNoThreadIsLeft() throws InterruptedException {
     for (Thread thread : Thread.getAllStackTraces().keySet()) {
       if (thread.getName().startsWith("balsa-" + ID)) {
-        thread.join(20_000);
+        thread.join(DEADLINE.toMillis());
         assertThat(thread.isAlive()).as(thread.getName()).isFalse();
       }
     }
@@ -277,9 +279,7 @@ class BlockingTest {
                 block();
                 return 1;
               });
-      while (!log.text().contains("BlockingTest.block")) {
-        TimeUnit.MILLISECONDS.sleep(50);
-      }
+      await(() -> log.text().contains("BlockingTest.block"));
       assertThat(log.text()).contains("thread balsa-" + ID + "-apply has been stuck in apply");
       released.complete(null);
       assertThat(query.get()).isEqualTo(1);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
+import static dev.balsa.raft.waiting.Waits.awaitSuccess;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.contract.MemoryNetwork;
@@ -20,7 +21,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
@@ -32,7 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A call of one group's database does not return, on real threads. The other groups go on. */
-@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class SlowGroupTest {
   @TempDir Path root;
   private final MemoryNetwork network = MemoryNetwork.synchronous();
@@ -137,14 +137,8 @@ class SlowGroupTest {
   }
 
   private static void untilAccepted(Supplier<CompletableFuture<?>> request) {
-    while (true) {
-      try {
-        request.get().join();
-        return;
-      } catch (CompletionException e) {
-        assertThat(e).hasCauseInstanceOf(RefusedException.class);
-      }
-    }
+    awaitSuccess(
+        () -> request.get().get(), failure -> failure.getCause() instanceof RefusedException);
   }
 
   /** Every call on another group returns while the slow one has not. */

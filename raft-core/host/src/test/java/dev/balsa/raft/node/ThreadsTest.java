@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
+import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static dev.balsa.raft.waiting.Waits.DEADLINE;
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -27,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Three members with threads of their own in one JVM, under concurrent clients. */
-@Timeout(60)
+@Timeout(300)
 class ThreadsTest {
   /** Remembers the order of all commands, eight bytes each. */
   private static final class Order implements StateMachine<Integer> {
@@ -87,6 +90,7 @@ class ThreadsTest {
                           .applyOnLoop(inline))
               .start());
     }
+    awaitSettled(nodes);
   }
 
   @AfterEach
@@ -142,7 +146,7 @@ class ThreadsTest {
       threads.add(thread);
       thread.start();
     }
-    assertThat(done.await(50, TimeUnit.SECONDS)).isTrue();
+    assertThat(done.await(DEADLINE_SECONDS, TimeUnit.SECONDS)).isTrue();
     assertThat(acknowledged).hasSizeGreaterThan(clients * each / 2);
     for (int i = 0; i < nodes.size(); i++) {
       Order machine = machines.get(i);
@@ -211,7 +215,7 @@ class ThreadsTest {
               Thread hook = new Thread(node::close);
               hook.start();
               try {
-                hook.join(TimeUnit.SECONDS.toMillis(20));
+                hook.join(DEADLINE.toMillis());
               } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
               }

@@ -43,26 +43,21 @@ public final class Waits {
 
   /** Waits until the condition holds. A timeout's message includes the description. */
   public static void await(String description, Callable<Boolean> condition) {
-    POLLING
-        .alias(description)
-        .until(
-            () -> {
-              throwIfInterrupted();
-              return condition.call();
-            });
+    if (!holdsInTime(condition)) {
+      throw timeout(description, null);
+    }
   }
 
   /** Returns the first value that meets the condition. A timeout's message shows the last one. */
   public static <T> T awaitValue(Callable<T> query, Predicate<? super T> condition) {
     AtomicReference<T> last = new AtomicReference<>();
-    try {
-      await(
-          () -> {
-            last.set(query.call());
-            return condition.test(last.get());
-          });
-    } catch (ConditionTimeoutException e) {
-      throw new AssertionError("at the deadline, the value was " + last.get(), e);
+    Callable<Boolean> isMet =
+        () -> {
+          last.set(query.call());
+          return condition.test(last.get());
+        };
+    if (!holdsInTime(isMet)) {
+      throw timeout("a value other than " + last.get(), null);
     }
     return last.get();
   }
@@ -95,22 +90,21 @@ public final class Waits {
   public static <T> T awaitSuccess(Callable<T> call, Predicate<Exception> isTransient) {
     AtomicReference<T> result = new AtomicReference<>();
     AtomicReference<Exception> last = new AtomicReference<>();
-    try {
-      await(
-          () -> {
-            try {
-              result.set(call.call());
-              return true;
-            } catch (Exception e) {
-              if (!isTransient.test(e)) {
-                throw e;
-              }
-              last.set(e);
-              return false;
+    Callable<Boolean> succeeds =
+        () -> {
+          try {
+            result.set(call.call());
+            return true;
+          } catch (Exception e) {
+            if (!isTransient.test(e)) {
+              throw e;
             }
-          });
-    } catch (ConditionTimeoutException e) {
-      throw new AssertionError("at the deadline, the call still failed", last.get());
+            last.set(e);
+            return false;
+          }
+        };
+    if (!holdsInTime(succeeds)) {
+      throw timeout("a successful call", last.get());
     }
     return result.get();
   }
@@ -122,6 +116,23 @@ public final class Waits {
     } catch (InterruptedException e) {
       throw new IllegalStateException(e);
     }
+  }
+
+  private static boolean holdsInTime(Callable<Boolean> condition) {
+    try {
+      POLLING.until(
+          () -> {
+            throwIfInterrupted();
+            return condition.call();
+          });
+      return true;
+    } catch (ConditionTimeoutException e) {
+      return false;
+    }
+  }
+
+  private static AssertionError timeout(String awaited, Throwable cause) {
+    return new AssertionError("not within " + DEADLINE_SECONDS + " s: " + awaited, cause);
   }
 
   /** Awaitility sleeps through the interrupt with which JUnit ends a test. */

@@ -2,6 +2,7 @@
 package dev.balsa.raft.service;
 
 import static dev.balsa.raft.service.ReopenTest.plain;
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.contract.MemoryNetwork;
@@ -462,8 +463,8 @@ class HaltTest {
             .stateMachine(machine)
             .listener(listener)
             .start();
-    node.propose(plain(5)).get(1, TimeUnit.MINUTES);
-    node.raiseFeatureLevel().get(1, TimeUnit.MINUTES);
+    node.propose(plain(5)).get(DEADLINE_SECONDS, TimeUnit.SECONDS);
+    node.raiseFeatureLevel().get(DEADLINE_SECONDS, TimeUnit.SECONDS);
     return node;
   }
 
@@ -472,7 +473,10 @@ class HaltTest {
     try (RaftNode<Applied<Long>> node = single(new Fragile.InMemory(false), NodeListener.NONE)) {
       var unused = node.propose(plain(-3));
 
-      assertThat(node.terminated().handle((none, cause) -> cause).get(1, TimeUnit.MINUTES))
+      assertThat(
+              node.terminated()
+                  .handle((none, cause) -> cause)
+                  .get(DEADLINE_SECONDS, TimeUnit.SECONDS))
           .hasMessageContaining("amount -3");
       assertThat(node.haltedEntry()).isEmpty();
     }
@@ -500,15 +504,15 @@ class HaltTest {
       CompletableFuture<Throwable> end = node.terminated().handle((none, cause) -> cause);
       var unused = node.propose(plain(-3));
 
-      assertThat(end.get(1, TimeUnit.MINUTES)).hasMessageContaining("amount -3");
-      assertThat(fatal.get(1, TimeUnit.MINUTES)).hasMessageContaining("amount -3");
+      assertThat(end.get(DEADLINE_SECONDS, TimeUnit.SECONDS)).hasMessageContaining("amount -3");
+      assertThat(fatal.get(DEADLINE_SECONDS, TimeUnit.SECONDS)).hasMessageContaining("amount -3");
       assertThat(node.terminated()).isCompletedExceptionally();
       HaltedEntry entry = node.haltedEntry().orElseThrow();
       assertThat(entry.command()).isEqualTo("-3");
-      node.skipEntry(entry.index(), Set.of()).get(1, TimeUnit.MINUTES);
+      node.skipEntry(entry.index(), Set.of()).get(DEADLINE_SECONDS, TimeUnit.SECONDS);
 
-      resumed.get(1, TimeUnit.MINUTES);
-      assertThat(node.read(machine::total).get(1, TimeUnit.MINUTES)).isEqualTo(5);
+      resumed.get(DEADLINE_SECONDS, TimeUnit.SECONDS);
+      assertThat(node.read(machine::total).get(DEADLINE_SECONDS, TimeUnit.SECONDS)).isEqualTo(5);
       assertThat(node.terminated()).isNotDone();
     }
   }

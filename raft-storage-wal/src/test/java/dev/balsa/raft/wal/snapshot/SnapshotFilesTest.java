@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.wal.snapshot;
 
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.model.EntryId;
@@ -53,9 +54,7 @@ class SnapshotFilesTest {
           (operation, path, count) -> {
             if (operation == Operation.READ && reads.incrementAndGet() == CHUNKS / 2) {
               second.start();
-              while (second.isAlive() && second.getState() != Thread.State.WAITING) {
-                Thread.onSpinWait();
-              }
+              await(() -> !second.isAlive() || second.getState() == Thread.State.WAITING);
             }
           });
       open(wal);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.counter.manual;
 
+import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the code of docs/5-reference/groups.md on the real WAL and transport. */
-@Timeout(120)
+@Timeout(300)
 @Tag("slow")
 class GroupExamplesTest {
   @TempDir Path root;
@@ -73,6 +74,7 @@ class GroupExamplesTest {
       hosts.get(self - 1).group(1, new Total());
       shards.add(hosts.get(self - 1).group(7, new Total()));
     }
+    awaitSettled(shards);
     assertThat(add(shards.get(0), 5)).isEqualTo(5);
     shards.get(0).takeSnapshot().get();
     RaftNode<Applied<Long>> shard = shards.get(0);

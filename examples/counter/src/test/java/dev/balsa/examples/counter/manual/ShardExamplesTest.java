@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.counter.manual;
 
+import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static dev.balsa.raft.waiting.Waits.await;
+import static dev.balsa.raft.waiting.Waits.awaitSuccess;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -149,19 +152,8 @@ class ShardExamplesTest {
   }
 
   /** Repeats a call while hosts reconnect and elect leaders. */
-  private static void await(Callable<Boolean> condition) throws Exception {
-    ExecutionException last = null;
-    for (int left = 600; left > 0; left--) {
-      try {
-        if (condition.call()) {
-          return;
-        }
-      } catch (ExecutionException e) {
-        last = e;
-      }
-      Thread.sleep(100);
-    }
-    throw new AssertionError("the condition was never met", last);
+  private static void awaitThroughElections(Callable<Boolean> condition) {
+    await(() -> awaitSuccess(condition, ExecutionException.class::isInstance));
   }
 
   @Test
@@ -172,9 +164,10 @@ class ShardExamplesTest {
     for (int id = 1; id <= 4; id++) {
       start(host(id, "host", id == 4 ? 2 : 0));
     }
+    awaitSettled(all.get(1).catalog(), all.get(2).catalog(), all.get(3).catalog());
     createAndMove(all.get(2), addresses.get(4));
     all.get(4).client(7).proposeOnce("short", new Acquire("door", Duration.ofMillis(200))).get();
-    await(() -> all.get(3).read(7, Leases::count).get() == 1);
+    awaitThroughElections(() -> all.get(3).read(7, Leases::count).get() == 1);
     deploy();
 
     stop();
@@ -184,8 +177,9 @@ class ShardExamplesTest {
       startNewVersion(host(id, "empty", 2));
       all.get(2).addHost(id, addresses.get(id)).get();
     }
-    await(() -> all.get(4).replica(7).get().node().status().membership().voters().size() == 3);
-    await(() -> all.get(4).catalog().status().membership().voters().size() == 3);
+    awaitThroughElections(
+        () -> all.get(4).replica(7).get().node().status().membership().voters().size() == 3);
+    awaitThroughElections(() -> all.get(4).catalog().status().membership().voters().size() == 3);
     assertThat(all.get(4).client(7).proposeOnce("end", new Release("printer")).get().value())
         .isTrue();
   }
@@ -220,7 +214,7 @@ class ShardExamplesTest {
       startNewVersion(host(id, "host", id == 4 ? 2 : 0));
     }
     var shards = all.get(2);
-    await(
+    awaitThroughElections(
         () -> {
           shards.raiseVersion(2).get();
           return shards.replica(7).get().node().applicationVersion() == 2;

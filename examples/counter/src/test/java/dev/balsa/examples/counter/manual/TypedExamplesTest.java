@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.counter.manual;
 
+import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.netty.NettyTransport;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the code of docs/3-build/typed-commands.md on the real WAL and transport. */
-@Timeout(120)
+@Timeout(300)
 @Tag("slow")
 class TypedExamplesTest {
   static final class Total extends TypedStateMachine<Long, Long, Long> {
@@ -144,5 +145,6 @@ class TypedExamplesTest {
               .bootstrap(members, "total")
               .start());
     }
+    awaitSettled(nodes);
   }
 }

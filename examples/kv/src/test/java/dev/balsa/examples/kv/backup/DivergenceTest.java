@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.backup;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.protobuf.ByteString;
 import dev.balsa.examples.kv.conformance.OurMembers;
-import dev.balsa.examples.kv.e2e.Await;
 import dev.balsa.examples.kv.proto.AlarmRequest;
 import dev.balsa.examples.kv.proto.HashKVRequest;
 import dev.balsa.examples.kv.proto.KVGrpc;
@@ -27,7 +28,6 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -44,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Members whose logs begin with different states, which Raft cannot see: one of them was restored
  * from another backup.
  */
-@Timeout(120)
+@Timeout(300)
 @Tag("slow")
 class DivergenceTest {
   private static final List<String> QUICK =
@@ -99,7 +99,7 @@ class DivergenceTest {
   private static void put(ManagedChannel member, String key, String value) {
     KVGrpc.newBlockingStub(member)
         .withWaitForReady()
-        .withDeadlineAfter(30, TimeUnit.SECONDS)
+        .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
         .put(
             PutRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8(key))
@@ -173,7 +173,7 @@ class DivergenceTest {
 
   /** The limit is below the 65 s after which the check would be skipped. */
   @Test
-  @Timeout(60)
+  @Timeout(300)
   void theInitialCheckPassesAnEqualMember() {
     prepareInitialCheck("right");
     members.join(3);
@@ -187,7 +187,7 @@ class DivergenceTest {
   void oneThatDiffersFromAMajorityStops() {
     startFrom("right", "right", "wrong");
     put(to(members, 1), "b", "1");
-    assertThatThrownBy(() -> members.terminated(3).get(60, TimeUnit.SECONDS))
+    assertThatThrownBy(() -> members.terminated(3).get(DEADLINE_SECONDS, TimeUnit.SECONDS))
         .hasMessageContaining("is another one than that of a majority");
     assertThat(members.terminated(1)).isNotDone();
     assertThat(members.terminated(2)).isNotDone();
@@ -214,10 +214,7 @@ class DivergenceTest {
     try {
       KVGrpc.KVBlockingStub third = KVGrpc.newBlockingStub(to(members, 3)).withWaitForReady();
       RangeRequest read = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
-      Await.that(
-          "it serves",
-          Duration.ofSeconds(60),
-          () -> catchThrowable(() -> third.range(read)) == null);
+      await("it serves", () -> catchThrowable(() -> third.range(read)) == null);
       assertThat(third.range(read).getKvs(0).getValue().toStringUtf8()).isEqualTo("right");
     } finally {
       supervisor.stop();

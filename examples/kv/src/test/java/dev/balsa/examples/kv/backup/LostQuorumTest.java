@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.backup;
 
+import static dev.balsa.raft.waiting.Waits.awaitSuccess;
+import static dev.balsa.raft.waiting.Waits.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -23,12 +25,11 @@ import dev.balsa.examples.kv.rejoin.SetPeerUrlsCommand;
 import dev.balsa.raft.wal.OfflineRecovery;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Supplier;
+import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -38,7 +39,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Forcing, exporting and moving, with members in this process on real disks and sockets. */
-@Timeout(120)
+@Timeout(300)
 @Tag("slow")
 class LostQuorumTest {
   private static final String FORCE = "--force-new-cluster";
@@ -70,17 +71,9 @@ class LostQuorumTest {
   }
 
   /** Repeats a call that an election interrupts. */
-  private static <T> T retried(Supplier<T> call) throws InterruptedException {
-    while (true) {
-      try {
-        return call.get();
-      } catch (StatusRuntimeException e) {
-        if (e.getStatus().getCode() != Status.Code.UNAVAILABLE) {
-          throw e;
-        }
-        Thread.sleep(20);
-      }
-    }
+  private static <T> T retried(Callable<T> call) {
+    return awaitSuccess(
+        call, failure -> Status.fromThrowable(failure).getCode() == Status.Code.UNAVAILABLE);
   }
 
   private static void put(ManagedChannel member, String key, long lease) throws Exception {
@@ -99,24 +92,19 @@ class LostQuorumTest {
   }
 
   /** Waits until there are so many members, and all have published their client URLs. */
-  private static List<Member> awaitMembers(ManagedChannel member, int count) throws Exception {
-    while (true) {
-      List<Member> list =
-          retried(
-                  () ->
-                      ClusterGrpc.newBlockingStub(member)
-                          .memberList(MemberListRequest.getDefaultInstance()))
-              .getMembersList();
-      if (list.size() == count && list.stream().allMatch(each -> each.getClientURLsCount() > 0)) {
-        return list;
-      }
-      Thread.sleep(20);
-    }
+  private static List<Member> awaitMembers(ManagedChannel member, int count) {
+    var cluster = ClusterGrpc.newBlockingStub(member);
+    return awaitValue(
+        () ->
+            retried(() -> cluster.memberList(MemberListRequest.getDefaultInstance()))
+                .getMembersList(),
+        list ->
+            list.size() == count && list.stream().allMatch(each -> each.getClientURLsCount() > 0));
   }
 
   /** Three members with eight keys, the last one on lease 5. */
   private RangeResponse fill(OurMembers members) throws Exception {
-    members.startAll();
+    members.found();
     ManagedChannel first = to(members, 1);
     awaitMembers(first, 3);
     for (int i = 1; i < 8; i++) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.backup;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -8,7 +10,6 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.protobuf.ByteString;
 import dev.balsa.examples.kv.conformance.OurMembers;
-import dev.balsa.examples.kv.e2e.Await;
 import dev.balsa.examples.kv.e2e.Cluster;
 import dev.balsa.examples.kv.e2e.StoredLog;
 import dev.balsa.examples.kv.launcher.LocalCluster;
@@ -32,14 +33,12 @@ import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
@@ -62,7 +61,7 @@ class RepairingMemberTest {
 
   private void start(int size) {
     members = OurMembers.of(directory, size, QUICK);
-    members.startAll();
+    members.found();
     put(1, "first", "the first value");
     put(1, "second", "the second value");
     put(1, "third", "the third value");
@@ -84,7 +83,7 @@ class RepairingMemberTest {
   }
 
   private KVGrpc.KVBlockingStub keys(int member) {
-    return KVGrpc.newBlockingStub(to(member)).withDeadlineAfter(60, TimeUnit.SECONDS);
+    return KVGrpc.newBlockingStub(to(member)).withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS);
   }
 
   private void put(int member, String key, String value) {
@@ -99,10 +98,6 @@ class RepairingMemberTest {
   private long count(int member, String key, boolean isSerializable) {
     RangeRequest.Builder request = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key));
     return keys(member).range(request.setSerializable(isSerializable).build()).getCount();
-  }
-
-  private static void await(BooleanSupplier condition) {
-    Await.that("the condition holds", Duration.ofSeconds(60), condition::getAsBoolean);
   }
 
   private void awaitServing(int member) {
@@ -323,7 +318,7 @@ class RepairingMemberTest {
     List<String> flags = new ArrayList<>(QUICK);
     flags.addAll(List.of("--snapshot-count=40", "--snapshot-catchup-entries=0"));
     members = OurMembers.of(directory, 3, flags);
-    members.startAll();
+    members.found();
     awaitServing(3);
     for (int i = 0; i < 45; i++) {
       put(1, "third", "so that the leader's snapshot names the first incarnation");

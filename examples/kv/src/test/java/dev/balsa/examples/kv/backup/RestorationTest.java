@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.backup;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -48,7 +49,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** From a cluster into a file, and from there into another one: real logs, real sockets. */
-@Timeout(120)
+@Timeout(300)
 @Tag("slow")
 class RestorationTest {
   private static final List<String> QUICK =
@@ -85,7 +86,7 @@ class RestorationTest {
   private static void put(ManagedChannel member, String key, String value, long lease) {
     KVGrpc.newBlockingStub(member)
         .withWaitForReady()
-        .withDeadlineAfter(60, TimeUnit.SECONDS)
+        .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
         .put(
             PutRequest.newBuilder()
                 .setKey(bytes(key))
@@ -97,7 +98,7 @@ class RestorationTest {
   private static RangeResponse all(ManagedChannel member) {
     return KVGrpc.newBlockingStub(member)
         .withWaitForReady()
-        .withDeadlineAfter(60, TimeUnit.SECONDS)
+        .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
         .range(RangeRequest.newBuilder().setKey(bytes("a")).setRangeEnd(bytes("z")).build());
   }
 
@@ -248,7 +249,7 @@ class RestorationTest {
 
     fresh.startAll();
     put(to(fresh, 2), "c", "1", 0);
-    assertThatThrownBy(() -> fresh.terminated(1).get(60, TimeUnit.SECONDS))
+    assertThatThrownBy(() -> fresh.terminated(1).get(DEADLINE_SECONDS, TimeUnit.SECONDS))
         .hasMessageContaining("same backup");
 
     fresh.stop(1);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.conformance;
 
+import dev.balsa.examples.kv.e2e.MemberWaits;
 import dev.balsa.examples.kv.server.KvMember;
 import dev.balsa.examples.kv.server.MemberConfig;
 import dev.balsa.examples.kv.server.ServerCommand;
@@ -48,11 +49,17 @@ public final class OurMembers implements Subject {
   static Subject start(Path base, int count, List<String> flags) {
     try {
       OurMembers cluster = of(Files.createTempDirectory(base, "ours-"), count, flags);
-      cluster.startAll();
+      cluster.found();
       return cluster;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /** Starts all of them as a new cluster, and waits until it has settled. */
+  public void found() {
+    startAll();
+    MemberWaits.awaitSettled(IntStream.rangeClosed(1, size()).mapToObj(this::endpoint).toList());
   }
 
   /** Starts all of them. */

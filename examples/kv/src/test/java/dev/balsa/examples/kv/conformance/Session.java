@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.conformance;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.awaitValue;
+
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import dev.balsa.examples.kv.proto.AuthGrpc;
@@ -169,7 +172,7 @@ final class Session implements AutoCloseable {
   private static StatusResponse status(ManagedChannel channel) {
     return MaintenanceGrpc.newBlockingStub(channel)
         .withWaitForReady()
-        .withDeadlineAfter(30, TimeUnit.SECONDS)
+        .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
         .status(StatusRequest.getDefaultInstance());
   }
 
@@ -194,21 +197,7 @@ final class Session implements AutoCloseable {
   }
 
   private String until(Predicate<String> isEnough, String step) {
-    long end = System.nanoTime() + 30_000_000_000L;
-    while (true) {
-      String answer = answer(begin(step));
-      if (isEnough.test(answer)) {
-        return answer;
-      }
-      if (System.nanoTime() - end > 0) {
-        throw new AssertionError("still answered by " + answer);
-      }
-      try {
-        Thread.sleep(20);
-      } catch (InterruptedException e) {
-        throw new IllegalStateException(e);
-      }
-    }
+    return awaitValue(() -> answer(begin(step)), isEnough);
   }
 
   private String stream(String name, char verb, String rest) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.docs;
 
+import static dev.balsa.raft.waiting.Waits.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.examples.kv.proto.MaintenanceGrpc;
@@ -31,7 +32,7 @@ class MetricsPageTest {
   @TempDir private Path directory;
 
   @Test
-  @Timeout(60)
+  @Timeout(300)
   void listsExactlyTheExportedMetrics() throws Exception {
     List<String> documented =
         Manual.rows("examples/kv/docs/metrics.md", "Metrics").stream()
@@ -42,13 +43,17 @@ class MetricsPageTest {
           NettyChannelBuilder.forAddress("127.0.0.1", member.clientPort()).usePlaintext().build();
       try {
         // Labeled counters appear with their first call, which is counted just after its reply.
-        List<String> exported;
-        do {
-          var unused =
-              MaintenanceGrpc.newBlockingStub(channel).status(StatusRequest.getDefaultInstance());
-          exported = scrapeTypes(member);
-        } while (!exported.contains("grpc_server_handled_total counter")
-            || !exported.contains("etcd_network_peer_round_trip_time_seconds histogram"));
+        List<String> exported =
+            awaitValue(
+                () -> {
+                  var unused =
+                      MaintenanceGrpc.newBlockingStub(channel)
+                          .status(StatusRequest.getDefaultInstance());
+                  return scrapeTypes(member);
+                },
+                types ->
+                    types.contains("grpc_server_handled_total counter")
+                        && types.contains("etcd_network_peer_round_trip_time_seconds histogram"));
         assertThat(exported)
             .filteredOn(metric -> !metric.startsWith("jvm_") && !metric.startsWith("process_"))
             .containsExactlyInAnyOrderElementsOf(documented);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+
 import com.google.protobuf.ByteString;
 import dev.balsa.examples.kv.proto.AuthGrpc;
 import dev.balsa.examples.kv.proto.AuthRoleGetRequest;
@@ -107,7 +109,7 @@ final class ApiAnswers {
     ClientCall<WatchRequest, WatchResponse> call =
         root.newCall(
             WatchGrpc.getWatchMethod(),
-            CallOptions.DEFAULT.withDeadlineAfter(60, TimeUnit.SECONDS));
+            CallOptions.DEFAULT.withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS));
     WatchCreateRequest.Builder create =
         WatchCreateRequest.newBuilder()
             .setKey(ALL)

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE;
+
 import dev.balsa.examples.kv.launcher.LocalCluster;
 import dev.balsa.examples.kv.launcher.Member;
 import dev.balsa.examples.kv.launcher.MemberProcess;
@@ -11,7 +13,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -23,7 +24,6 @@ import java.util.stream.Stream;
  * asks why a test failed.
  */
 public final class Cluster extends LocalCluster {
-  static final Duration SERVES = Duration.ofSeconds(120);
 
   private final Path home;
 
@@ -46,6 +46,10 @@ public final class Cluster extends LocalCluster {
     if (other != null) {
       return List.of(other.split(" "));
     }
+    return packagedProgram();
+  }
+
+  private static List<String> packagedProgram() {
     return List.of(Project.root().resolve("examples/kv/src/test/bin/member").toString());
   }
 
@@ -66,18 +70,19 @@ public final class Cluster extends LocalCluster {
 
   /** A cluster that serves. */
   static Cluster start(String name, int size) {
-    return started(of(name, size));
+    return start(name, size, program(), List.of());
   }
 
   /** A cluster of members that run another program with the same flags, and more; it serves. */
   public static Cluster start(String name, int size, List<String> program, List<String> flags) {
-    return started(new Cluster(name, size, program, flags, newHome(name)));
-  }
-
-  private static Cluster started(Cluster cluster) {
+    Cluster cluster = new Cluster(name, size, program, flags, newHome(name));
     try {
       cluster.startAll();
       cluster.awaitServing();
+      // Neither etcd nor an earlier release reports this build's feature level.
+      if (program.equals(packagedProgram())) {
+        MemberWaits.awaitSettled(cluster.members().stream().map(MemberProcess::endpoint).toList());
+      }
     } catch (Throwable failure) {
       cluster.close();
       throw failure;
@@ -139,7 +144,7 @@ public final class Cluster extends LocalCluster {
 
   /** Until a linearizable read works on this member. */
   void awaitServing(MemberProcess member) {
-    String failure = Member.awaitServing(List.of(member), SERVES).get(member);
+    String failure = Member.awaitServing(List.of(member), DEADLINE).get(member);
     if (failure != null) {
       throw new AssertionError(
           "%s %s; %s (logs and threads are in %s); the end of its log:%n%s"
@@ -170,7 +175,7 @@ public final class Cluster extends LocalCluster {
 
   /** The member that all who answer call their leader, once there is one among those that run. */
   MemberProcess awaitLeader() {
-    return awaitLeader(SERVES);
+    return awaitLeader(DEADLINE);
   }
 
   List<MemberProcess> othersThan(MemberProcess member) {

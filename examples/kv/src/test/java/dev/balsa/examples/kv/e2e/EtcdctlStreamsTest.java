@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -87,10 +88,8 @@ class EtcdctlStreamsTest {
       keepAlive.await(lines -> lines.size() >= 5);
       assertThat(etcdctl(1, "get", "alive", "--print-value-only").out()).isEqualTo("1\n");
     }
-    Await.that(
-        "the key goes with its lease",
-        Cluster.SERVES,
-        () -> etcdctl(2, "get", "alive").succeeds().out().isEmpty());
+    await(
+        "the key goes with its lease", () -> etcdctl(2, "get", "alive").succeeds().out().isEmpty());
   }
 
   @Test
@@ -101,9 +100,8 @@ class EtcdctlStreamsTest {
             Running.etcdctl(at(3), "watch", "watched/a", "--rev", Long.toString(first))) {
       past.await(lines -> lines.equals(List.of("PUT", "watched/a", "1")));
       // The first watch says nothing when it begins; it has begun when it has heard of this.
-      Await.that(
+      await(
           "a watch that hears",
-          Cluster.SERVES,
           () -> {
             put("watched/begin", "x");
             return all.lines().size() > 0;
@@ -149,9 +147,8 @@ class EtcdctlStreamsTest {
       String held = holder.await(lines -> !lines.isEmpty()).get(0);
       assertThat(held).matches("mutex/[0-9a-f]{1,16}");
       try (Running waiter = Running.etcdctl(at(2), "lock", "mutex", "echo", "it is mine")) {
-        Await.that(
+        await(
             "somebody waits",
-            Cluster.SERVES,
             () -> etcdctl(3, "get", "--prefix", "mutex/", "--keys-only").out().lines().count() > 3);
         assertThat(waiter.lines()).isEmpty();
         holder.interrupt();

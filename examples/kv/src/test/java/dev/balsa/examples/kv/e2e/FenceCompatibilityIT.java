@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -57,8 +58,7 @@ class FenceCompatibilityIT {
         .succeeds();
     forced.start(reader);
     leftOut.start(writer);
-    Await.that(
-        "a fence on " + leftOut, Cluster.SERVES, () -> leftOut.call("conflict 1").contains(FENCED));
+    await("a fence on " + leftOut, () -> leftOut.call("conflict 1").contains(FENCED));
     leftOut.stop();
     forced.stop();
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.pause;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.examples.kv.e2e.RecordedWatch.Interest;
@@ -120,7 +121,7 @@ class HistoriesTest {
   /** Gives up the past as soon as possible, and has watches told how far they are. */
   private void compact(Cluster cluster, List<RecordedWatch> watches) {
     for (int turn = 0; !stopping; turn++) {
-      Await.pause(COMPACTION_MILLIS);
+      pause(COMPACTION_MILLIS);
       Client client = cluster.client(1 + turn % 3);
       try {
         KVGrpc.KVBlockingStub keys = client.keys(PATIENCE);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.await;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -39,7 +41,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(SharedCluster.class)
 @Tag("smoke")
 class JetcdTest {
-  private static final long PATIENCE_SECONDS = 60;
 
   private static Cluster cluster;
   private io.etcd.jetcd.Client client;
@@ -68,7 +69,7 @@ class JetcdTest {
   }
 
   private static <T> T get(CompletableFuture<T> future) throws Exception {
-    return future.get(PATIENCE_SECONDS, SECONDS);
+    return future.get(DEADLINE_SECONDS, SECONDS);
   }
 
   private long grant(long ttl) throws Exception {
@@ -116,7 +117,7 @@ class JetcdTest {
     CloseableClient renewal =
         client.getLeaseClient().keepAlive(lease, Observers.observer(alive::add));
     for (int i = 0; i < 3; i++) {
-      assertThat(alive.poll(PATIENCE_SECONDS, SECONDS).getTTL()).isEqualTo(3);
+      assertThat(alive.poll(DEADLINE_SECONDS, SECONDS).getTTL()).isEqualTo(3);
     }
     renewal.close();
     assertThat(
@@ -137,9 +138,8 @@ class JetcdTest {
     CompletableFuture<LockResponse> waiting =
         client.getLockClient().lock(bytes("jetcd-lock"), second);
     assertThat(held.getKey()).isEqualTo(bytes("jetcd-lock/" + Long.toHexString(first)));
-    Await.that(
+    await(
         "somebody waits",
-        Cluster.SERVES,
         () -> cluster.client(1).get("jetcd-lock/" + Long.toHexString(second)) != null);
     assertThat(waiting).isNotDone();
     get(client.getLockClient().unlock(held.getKey()));
@@ -177,12 +177,11 @@ class JetcdTest {
                     response -> heard.add("response"),
                     failure -> heard.add("error: " + failure),
                     () -> heard.add("completed")));
-    assertThat(heard.poll(PATIENCE_SECONDS, SECONDS)).isEqualTo("response");
+    assertThat(heard.poll(DEADLINE_SECONDS, SECONDS)).isEqualTo("response");
     watcher.close();
     for (MemberProcess member : cluster.members()) {
-      Await.that(
+      await(
           "no stream of watches",
-          Cluster.SERVES,
           () -> MonitoringTest.value(member, "etcd_debugging_mvcc_watch_stream_total") == 0);
     }
     put("closed", "1");
@@ -220,9 +219,8 @@ class JetcdTest {
   }
 
   private static void awaitRevision(List<String> heard, long revision) {
-    Await.that(
+    await(
         "the event at revision " + revision,
-        Cluster.SERVES,
         () -> !heard.isEmpty() && heard.get(heard.size() - 1).contains(" @" + revision + " was "));
   }
 
@@ -230,9 +228,8 @@ class JetcdTest {
   private static void write(int from, int to) {
     for (int i = from; i < to; i++) {
       int number = i;
-      Await.that(
+      await(
           "a put is acknowledged",
-          Cluster.SERVES,
           () -> cluster.members().stream().anyMatch(member -> isWritten(member, number)));
     }
   }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.pause;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -32,8 +34,9 @@ class JetcdTokenExpiryTest {
               .user(bytes("root"))
               .password(bytes("r"))
               .build()) {
-        var written = client.getKVClient().put(bytes("key"), bytes("value")).get(60, SECONDS);
-        Await.pause(2_500);
+        var written =
+            client.getKVClient().put(bytes("key"), bytes("value")).get(DEADLINE_SECONDS, SECONDS);
+        pause(2_500);
         BlockingQueue<String> heard = new LinkedBlockingQueue<>();
         client
             .getWatchClient()
@@ -45,8 +48,8 @@ class JetcdTokenExpiryTest {
                         heard.add(
                             response.getEvents().get(0).getKeyValue().getValue().toString(UTF_8)),
                     failure -> heard.add(failure.getMessage())));
-        assertThat(heard.poll(60, SECONDS)).contains("invalid auth token");
-        assertThat(heard.poll(60, SECONDS)).isEqualTo("value");
+        assertThat(heard.poll(DEADLINE_SECONDS, SECONDS)).contains("invalid auth token");
+        assertThat(heard.poll(DEADLINE_SECONDS, SECONDS)).isEqualTo("value");
       }
     }
   }

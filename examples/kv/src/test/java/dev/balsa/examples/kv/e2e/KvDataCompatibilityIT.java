@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.examples.kv.launcher.MemberProcess;
@@ -43,9 +44,8 @@ class KvDataCompatibilityIT {
     RootSession session = RootSession.open(cluster.client(1));
     session.fill(name + "-in-snapshot");
     long applied = session.appliedIndex();
-    Await.that(
+    await(
         "a snapshot",
-        Cluster.SERVES,
         () -> {
           session.delete("absent");
           return StoredLog.snapshotIndex(cluster.member(1)) >= applied;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.await;
+import static dev.balsa.raft.waiting.Waits.awaitNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.testkit.FreePorts;
@@ -92,10 +94,7 @@ class LedgerDataCompatibilityIT {
       write("/shards/1/deposits", "{\"account\":\"alice\",\"amount\":500}");
       write("/shards/1/transfers", "{\"from\":\"alice\",\"to\":\"bob\",\"amount\":120}");
     }
-    Await.that(
-        "a new snapshot of shard 1",
-        Cluster.SERVES,
-        () -> !before.containsAll(snapshotsOfShard1()));
+    await("a new snapshot of shard 1", () -> !before.containsAll(snapshotsOfShard1()));
     // Once the shard has accepted a command, it has a log and a database to delete.
     String deposit = "{\"account\":\"carol\",\"amount\":1}";
     assertThat(post("/shards/" + shard + "/deposits", "key", deposit)).startsWith("200 ");
@@ -148,7 +147,7 @@ class LedgerDataCompatibilityIT {
   private String send(String path, HttpRequest.Builder request) {
     request.uri(URI.create("http://127.0.0.1:" + port + path)).timeout(Duration.ofSeconds(60));
     try {
-      return Await.until("an answer to " + path, Cluster.SERVES, () -> attempt(request.build()));
+      return awaitNonNull("an answer to " + path, () -> attempt(request.build()));
     } catch (AssertionError e) {
       throw new AssertionError("the member's output: " + member.lines(), e);
     }

@@ -4,6 +4,8 @@ package dev.balsa.examples.kv.e2e;
 import static dev.balsa.examples.kv.e2e.ShardService.SHARDS;
 import static dev.balsa.examples.kv.e2e.ShardService.await;
 import static dev.balsa.examples.kv.e2e.ShardService.order;
+import static dev.balsa.raft.waiting.Waits.await;
+import static dev.balsa.raft.waiting.Waits.awaitNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -47,10 +49,7 @@ final class Level3Service {
     ServiceMember host = service.hosts.get(0);
     for (long shard : SHARDS) {
       String request = "group-settings " + shard;
-      Await.that(
-          "strict mode in shard " + shard,
-          Cluster.SERVES,
-          () -> host.call(request).contains("strict=true"));
+      await("strict mode in shard " + shard, () -> host.call(request).contains("strict=true"));
       String schema = SQL_SHARDS.contains(shard) ? "-?\\d+, -?\\d+" : "";
       record(host, request, "recorded=true strict=true schema=\\[" + schema + "]");
     }
@@ -73,7 +72,7 @@ final class Level3Service {
       String request = send(shard, "fail");
       String halted = "halted " + shard;
       order(host, "begin-" + request);
-      Await.that("a halt of shard " + shard, Cluster.SERVES, () -> !host.call(halted).equals("0"));
+      await("a halt of shard " + shard, () -> !host.call(halted).equals("0"));
       String index = host.call(halted);
       service.hosts.forEach(each -> await(each, halted, index));
 
@@ -134,9 +133,8 @@ final class Level3Service {
 
   /** Repeats a state check until it has compared all replicas. */
   static String check(ServiceMember host, long shard) {
-    return Await.until(
+    return awaitNonNull(
         "a complete check of shard " + shard + " by " + host,
-        Cluster.SERVES,
         () -> {
           String result = host.call("check " + shard);
           return result.startsWith("INCOMPLETE") ? null : result;
@@ -147,9 +145,8 @@ final class Level3Service {
   static void recover(ServiceMember caller, ServiceMember source, long shard) {
     String placement = "READY [" + source.id() + "]";
     // After an unknown outcome the shard may be recovered, and then refuses another plan.
-    Await.that(
+    await(
         "the recovery of shard " + shard,
-        Cluster.SERVES,
         () -> {
           String answer = caller.attempt("recover " + shard + " " + source.id());
           assertThat(answer).as("%s, shard %s", caller, shard).isIn("ok", null);
@@ -160,7 +157,7 @@ final class Level3Service {
   /** Waits until a host has reported the replica that a recovery superseded. */
   static void awaitUnexpected(ServiceMember caller, long shard, ServiceMember host) {
     String replica = "shard " + shard + " on " + host.id();
-    Await.that(replica, Cluster.SERVES, () -> caller.call("unexpected").contains(replica));
+    await(replica, () -> caller.call("unexpected").contains(replica));
   }
 
   static void discard(ServiceMember caller, long shard, ServiceMember host) {

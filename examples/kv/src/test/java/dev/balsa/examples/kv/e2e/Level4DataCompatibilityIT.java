@@ -5,6 +5,7 @@ import static dev.balsa.examples.kv.e2e.ShardService.GROUPS;
 import static dev.balsa.examples.kv.e2e.ShardService.SHARDS;
 import static dev.balsa.examples.kv.e2e.ShardService.await;
 import static dev.balsa.examples.kv.e2e.ShardService.order;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -77,9 +78,8 @@ class Level4DataCompatibilityIT {
 
     first.stop();
     start(first, Build.CURRENT, 5);
-    Await.that(
+    await(
         "a raise by the catalog's leader",
-        Cluster.SERVES,
         () -> service.hosts.stream().anyMatch(host -> "ok".equals(host.attempt("raise-level"))));
     int newest = Build.CURRENT.featureLevel();
     GROUPS.forEach(group -> await(first, "level " + group, "" + newest));

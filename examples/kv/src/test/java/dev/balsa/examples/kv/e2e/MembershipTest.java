@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.examples.kv.launcher.MemberProcess;
@@ -84,9 +85,8 @@ class MembershipTest {
       cluster.awaitServing(third);
       assertThat(cluster.client(3).get("before")).isEqualTo("kept");
       String id = matched(ADDED, added.out());
-      Await.that(
+      await(
           "a name",
-          Cluster.SERVES,
           () ->
               row(cluster, third)
                   .equals(
@@ -144,10 +144,7 @@ class MembershipTest {
                   .err())
           .contains("etcdserver: too many learner members in cluster");
       cluster.join(third, value(added, "ETCD_INITIAL_CLUSTER"));
-      Await.that(
-          "a started learner",
-          Cluster.SERVES,
-          () -> row(cluster, third).contains(", started, member-3, "));
+      await("a started learner", () -> row(cluster, third).contains(", started, member-3, "));
       assertThat(row(cluster, third)).endsWith(", true");
       assertThat(Shell.etcdctl(third.endpoint(), "get", "a", "--consistency=s").exit()).isZero();
       assertThat(Shell.etcdctl(third.endpoint(), "put", "a", "b").fails(1).err())
@@ -155,9 +152,8 @@ class MembershipTest {
       assertThat(Shell.etcdctl(third.endpoint(), "endpoint", "status").succeeds().out())
           .contains(", false, true, ");
 
-      Await.that(
+      await(
           "a learner in sync with its leader",
-          Cluster.SERVES,
           () ->
               Shell.etcdctl(at, "member", "promote", id)
                   .out()
@@ -244,9 +240,8 @@ class MembershipTest {
       MemberProcess down = target;
       List<MemberProcess> left = cluster.othersThan(down);
       cluster.awaitLeader();
-      Await.that(
+      await(
           "a refusal to remove one that is needed",
-          Cluster.SERVES,
           () ->
               Shell.etcdctl(left.get(0).endpoint(), "member", "remove", id(cluster, left.get(1)))
                   .fails(1)

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.await;
+import static dev.balsa.raft.waiting.Waits.pause;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -98,7 +100,7 @@ class MemoryBudgetLoadTest {
         good.keys(PATIENCE).put(put("good", value));
         assertThat(good.keys(PATIENCE).range(Client.read("good")).getKvs(0).getValue())
             .isEqualTo(value);
-        Await.pause(20);
+        pause(20);
       }
       for (Future<?> load : loads) {
         load.get();
@@ -109,9 +111,8 @@ class MemoryBudgetLoadTest {
       assertThat(peakResidentMib()).isLessThanOrEqualTo(MAX_RESIDENT_MIB);
       closeAll();
       for (String pool : List.of("request", "response")) {
-        Await.that(
+        await(
             "all " + pool + " memory is released",
-            PATIENCE,
             () -> MonitoringTest.value(member, "balsa_kv_" + pool + "_memory_bytes") == 0);
       }
     } finally {
@@ -152,7 +153,7 @@ class MemoryBudgetLoadTest {
         client.keys(PATIENCE).compact(CompactionRequest.newBuilder().setRevision(revision).build());
       } catch (StatusRuntimeException e) {
         assertThat(text(e.getStatus())).isEqualTo(TOO_MANY);
-        Await.pause(50);
+        pause(50);
       }
     }
     return null;
@@ -222,7 +223,7 @@ class MemoryBudgetLoadTest {
 
   /** More than the member has file descriptors. */
   private Void idleSockets() throws IOException {
-    Await.pause(2_000);
+    pause(2_000);
     for (int i = 0; i < 600; i++) {
       socket();
     }
@@ -240,7 +241,7 @@ class MemoryBudgetLoadTest {
           assertThat(e).hasMessageContaining("database space exceeded");
           return;
         }
-        Await.pause(50);
+        pause(50);
       }
     }
   }
@@ -275,7 +276,7 @@ class MemoryBudgetLoadTest {
         call.sendMessage(requests.apply(sent++));
         pauses = 0;
       } else {
-        Await.pause(5);
+        pause(5);
         pauses++;
       }
     }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.examples.kv.launcher.MemberProcess;
 import dev.balsa.examples.kv.trial.Ports;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,10 +31,7 @@ class OfflineRecoveryTest {
     try (Cluster cluster = Cluster.start("recovery", 3)) {
       List<MemberProcess> members = cluster.members();
       for (MemberProcess member : members) {
-        Await.that(
-            member.name() + " is ready",
-            Duration.ofSeconds(60),
-            () -> member.log().contains("is ready to serve"));
+        await(member.name() + " is ready", () -> member.log().contains("is ready to serve"));
       }
       members.forEach(member -> cluster.client(member).put(member.name(), "before"));
       members.forEach(MemberProcess::kill);

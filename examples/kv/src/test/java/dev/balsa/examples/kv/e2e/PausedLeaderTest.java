@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.awaitNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.ListenableFuture;
@@ -81,7 +82,7 @@ class PausedLeaderTest {
     for (int i = 0; i < 20; i++) {
       String value = "new " + round + "." + i;
       Client client = cluster.client(others.get(i % others.size()));
-      newest = Await.until("a put after the pause", Cluster.SERVES, () -> putOrNull(client, value));
+      newest = awaitNonNull("a put after the pause", () -> putOrNull(client, value));
     }
     return newest;
   }

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.await;
+import static dev.balsa.raft.waiting.Waits.awaitNonNull;
+import static dev.balsa.raft.waiting.Waits.pause;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.examples.kv.launcher.MemberProcess;
@@ -29,7 +32,7 @@ import java.util.concurrent.atomic.LongAdder;
  */
 final class PutLoad implements AutoCloseable {
   private static final AtomicInteger LOADS = new AtomicInteger();
-  private static final Duration CONVERGES = Duration.ofSeconds(60);
+
   private static final int MOST_OPEN = 30_000;
   private static final long ANSWER_SECONDS = 20;
   private static final long AVOIDED_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -85,7 +88,7 @@ final class PutLoad implements AutoCloseable {
         }
       }
       offered = number;
-      Await.pause(1);
+      pause(1);
     }
   }
 
@@ -144,18 +147,14 @@ final class PutLoad implements AutoCloseable {
   /** Until this many more puts are acknowledged than when it is called. */
   void awaitProgress(int puts) {
     int goal = acknowledgedCount() + puts;
-    Await.that(
-        puts + " more acknowledged puts; so far " + this,
-        Cluster.SERVES,
-        () -> acknowledgedCount() >= goal);
+    await(puts + " more acknowledged puts; so far " + this, () -> acknowledgedCount() >= goal);
   }
 
   /** From {@code sinceNanos} to the first acknowledgement of a put that is issued from now on. */
   Duration untilNextAcknowledged(long sinceNanos) {
     long nowNanos = System.nanoTime();
-    return Await.until(
+    return awaitNonNull(
         "an acknowledged put after the leader was killed",
-        Cluster.SERVES,
         () ->
             acknowledged.values().stream()
                 .filter(put -> put.issuedNanos() - nowNanos > 0)
@@ -172,7 +171,7 @@ final class PutLoad implements AutoCloseable {
     } catch (InterruptedException e) {
       throw new IllegalStateException(e);
     }
-    Await.that("an answer to each put", Duration.ofSeconds(30), () -> open.get() == 0);
+    await("an answer to each put", () -> open.get() == 0);
   }
 
   /**
@@ -202,9 +201,8 @@ final class PutLoad implements AutoCloseable {
   }
 
   private void awaitSameRevision() {
-    Await.that(
+    await(
         "the same revision and term on every member",
-        CONVERGES,
         () -> cluster.members().stream().map(this::position).distinct().count() == 1);
   }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.await;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -42,7 +44,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Timeout(300)
 @ExtendWith(SharedCluster.class)
 class RecipesTest {
-  private static final long PATIENCE_SECONDS = 60;
+
   private static final Duration TIME_TO_LIVE = Duration.ofSeconds(30);
 
   private static Cluster cluster;
@@ -81,25 +83,22 @@ class RecipesTest {
 
   /** As if its process had been cut off for too long. */
   private void end(Session session) throws Exception {
-    client.getLeaseClient().revoke(session.lease()).get(PATIENCE_SECONDS, SECONDS);
+    client.getLeaseClient().revoke(session.lease()).get(DEADLINE_SECONDS, SECONDS);
   }
 
   private static <T> T get(Future<T> future) throws Exception {
-    return future.get(PATIENCE_SECONDS, SECONDS);
+    return future.get(DEADLINE_SECONDS, SECONDS);
   }
 
   private void awaitKeys(String prefix, int count) {
-    Await.that(
-        count + " keys below " + prefix,
-        Cluster.SERVES,
-        () -> cluster.client(1).ownState(prefix).size() == count);
+    await(
+        count + " keys below " + prefix, () -> cluster.client(1).ownState(prefix).size() == count);
   }
 
   /** A write whose answer a death may take away is over by then. */
   private static void awaitWatchers(int count) {
-    Await.that(
+    await(
         count + " who watch",
-        Cluster.SERVES,
         () ->
             cluster.members().stream()
                     .mapToDouble(
@@ -251,7 +250,7 @@ class RecipesTest {
         queue.add(bytes("task " + i));
         all.add("task " + i);
       }
-      Await.that("all is done", Cluster.SERVES, () -> finished.size() == count);
+      await("all is done", () -> finished.size() == count);
       assertThat(finished).isEqualTo(all);
       awaitKeys("recipes/crowd", 0);
     }
@@ -287,10 +286,10 @@ class RecipesTest {
       int from = i;
       movers.add(threads.submit(() -> move(bank, from, isOver, moves)));
     }
-    Await.that("money moves", Cluster.SERVES, () -> moves.get() > 30);
+    await("money moves", () -> moves.get() > 30);
     MemberProcess killed = killLeader();
     int before = moves.get();
-    Await.that("money moves again", Cluster.SERVES, () -> moves.get() > before + 30);
+    await("money moves again", () -> moves.get() > before + 30);
     isOver.set(true);
     for (Future<?> mover : movers) {
       get(mover);
@@ -303,7 +302,7 @@ class RecipesTest {
     ByteSequence one = bytes("recipes/compacted/1");
     ByteSequence two = bytes("recipes/compacted/2");
     KV keys = client.getKVClient();
-    keys.put(one, bytes("1")).get(PATIENCE_SECONDS, SECONDS);
+    keys.put(one, bytes("1")).get(DEADLINE_SECONDS, SECONDS);
     AtomicInteger runs = new AtomicInteger();
     String seen =
         new Transactions(keys)

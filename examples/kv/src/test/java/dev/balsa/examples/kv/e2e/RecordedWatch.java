@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.await;
+import static dev.balsa.raft.waiting.Waits.pause;
+
 import com.google.protobuf.ByteString;
 import dev.balsa.examples.kv.proto.WatchCreateRequest;
 import dev.balsa.examples.kv.proto.WatchProgressRequest;
@@ -121,7 +124,7 @@ final class RecordedWatch implements AutoCloseable {
         return;
       }
       start = part.next();
-      Await.pause(20);
+      pause(20);
     }
   }
 
@@ -162,9 +165,8 @@ final class RecordedWatch implements AutoCloseable {
 
   /** Waits until it was told everything up to this revision. */
   void awaitTold(long revision) {
-    Await.that(
+    await(
         "a watch of " + interest + " is told of revision " + revision,
-        Cluster.SERVES,
         () -> {
           askForProgress();
           List<Part> all = parts();

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.await;
+import static dev.balsa.raft.waiting.Waits.awaitNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.examples.kv.launcher.MemberProcess;
@@ -36,9 +38,8 @@ class RepairTest {
                 "--scrub-bytes-per-second=0",
                 "--corrupt-check-time=0"));
     memberList =
-        Await.until(
+        awaitNonNull(
             "all members have started",
-            Cluster.SERVES,
             () -> {
               String list = memberList();
               return list.contains("unstarted") ? null : list;
@@ -96,7 +97,7 @@ class RepairTest {
         assertThat(cluster.client(member).get("new/" + each.name()))
             .isEqualTo("new of " + each.name());
       }
-      Await.that("a report", Cluster.SERVES, () -> member.log().contains("repaired: "));
+      await("a report", () -> member.log().contains("repaired: "));
     }
   }
 

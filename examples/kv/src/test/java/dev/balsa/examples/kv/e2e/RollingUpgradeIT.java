@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.await;
+import static dev.balsa.raft.waiting.Waits.awaitNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.Futures;
@@ -41,9 +43,8 @@ class RollingUpgradeIT {
     if (release.featureLevel() > 0) {
       // A cluster whose leader restarts before this would stay at level 0.
       for (MemberProcess member : cluster.members()) {
-        Await.that(
+        await(
             "the feature level of " + release,
-            Cluster.SERVES,
             () -> featureLevel(member).out().startsWith(levelOf(release)));
       }
     }
@@ -122,22 +123,20 @@ class RollingUpgradeIT {
       assertThat(featureLevel(last, "raise").succeeds().out()).startsWith(levelOf(Build.CURRENT));
 
       // A rollback is now refused, and the attempt does not harm the member's data.
-      Await.that(
+      await(
           "the new level on " + last.name(),
-          Cluster.SERVES,
           () -> featureLevel(last).out().startsWith(levelOf(Build.CURRENT)));
       assertThat(last.stop()).isZero();
       last.use(release.member());
       cluster.start(last);
       if (release.featureLevel() == 0) {
-        Await.that(
+        await(
             "a refusal of the released member",
-            Cluster.SERVES,
             () -> first.log().contains("it supports feature level 0"));
         assertThat(cluster.client(last).serves()).isFalse();
       } else {
         // This release reads the level in its own log.
-        Await.that("the end of the released member", Cluster.SERVES, () -> !last.isAlive());
+        await("the end of the released member", () -> !last.isAlive());
         assertThat(last.awaitEnd()).isNotZero();
         assertThat(last.log()).contains("is at feature level " + Build.CURRENT.featureLevel());
       }
@@ -193,20 +192,17 @@ class RollingUpgradeIT {
   private void writeUntilSnapshot(List<MemberProcess> members, long index) {
     DeleteRangeRequest delete =
         DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("absent")).build();
-    Await.that(
-        "a snapshot at index " + index + " or later",
-        Cluster.SERVES.multipliedBy(3),
-        () -> {
-          KVGrpc.KVFutureStub keys =
-              KVGrpc.newFutureStub(cluster.client(cluster.awaitLeader()).channel())
-                  .withDeadlineAfter(10, TimeUnit.SECONDS);
-          List<ListenableFuture<DeleteRangeResponse>> calls = new ArrayList<>();
-          for (int i = 0; i < 500; i++) {
-            calls.add(keys.deleteRange(delete));
-          }
-          Futures.getUnchecked(Futures.successfulAsList(calls));
-          return members.stream().allMatch(each -> StoredLog.snapshotIndex(each) >= index);
-        });
+    do {
+      assertThat(Thread.interrupted()).as("timed out before a snapshot at %d", index).isFalse();
+      KVGrpc.KVFutureStub keys =
+          KVGrpc.newFutureStub(cluster.client(cluster.awaitLeader()).channel())
+              .withDeadlineAfter(10, TimeUnit.SECONDS);
+      List<ListenableFuture<DeleteRangeResponse>> calls = new ArrayList<>();
+      for (int i = 0; i < 500; i++) {
+        calls.add(keys.deleteRange(delete));
+      }
+      Futures.getUnchecked(Futures.successfulAsList(calls));
+    } while (members.stream().anyMatch(each -> StoredLog.snapshotIndex(each) < index));
   }
 
   private void moveLeaderTo(MemberProcess target, PutLoad load) {
@@ -214,9 +210,8 @@ class RollingUpgradeIT {
         MoveLeaderRequest.newBuilder()
             .setTargetID(status(target).getHeader().getMemberId())
             .build();
-    Await.that(
+    await(
         target.name() + " as the leader",
-        Cluster.SERVES,
         () -> {
           try {
             MaintenanceGrpc.newBlockingStub(cluster.client(cluster.awaitLeader()).channel())
@@ -235,7 +230,6 @@ class RollingUpgradeIT {
   }
 
   private StatusResponse status(MemberProcess member) {
-    return Await.until(
-        "the status of " + member.name(), Cluster.SERVES, () -> Cluster.status(member));
+    return awaitNonNull("the status of " + member.name(), () -> Cluster.status(member));
   }
 }

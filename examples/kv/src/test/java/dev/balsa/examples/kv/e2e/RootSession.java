@@ -2,6 +2,8 @@
 package dev.balsa.examples.kv.e2e;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.awaitNonNull;
 
 import com.google.protobuf.ByteString;
 import dev.balsa.examples.kv.proto.AuthEnableRequest;
@@ -81,9 +83,8 @@ final class RootSession {
 
   /** Waits until the member accepts the login and serves a linearizable read. */
   static RootSession open(Client client) {
-    return Await.until(
+    return awaitNonNull(
         "a login as root",
-        Cluster.SERVES,
         () -> {
           try {
             Metadata headers = new Metadata();
@@ -105,7 +106,7 @@ final class RootSession {
 
   private static String logIn(Channel channel, String user) {
     return AuthGrpc.newBlockingStub(channel)
-        .withDeadlineAfter(60, TimeUnit.SECONDS)
+        .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
         .authenticate(
             AuthenticateRequest.newBuilder().setName(user).setPassword("secret-" + user).build())
         .getToken();

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.awaitValue;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
 /** A command that goes on, and what it has said so far. */
 final class Running implements AutoCloseable {
-  private static final Duration SAYS = Duration.ofSeconds(60);
 
   private final List<String> command;
   private final Path out;
@@ -53,17 +53,7 @@ final class Running implements AutoCloseable {
 
   /** Waits until what it has said is as wanted. */
   List<String> await(Predicate<List<String>> isEnough) {
-    try {
-      return Await.until(
-          String.join(" ", command) + " says enough",
-          SAYS,
-          () -> {
-            List<String> lines = lines();
-            return isEnough.test(lines) ? lines : null;
-          });
-    } catch (AssertionError e) {
-      throw new AssertionError(e.getMessage() + "; it has said " + lines(), e);
-    }
+    return awaitValue(this::lines, isEnough);
   }
 
   /** Asks it to end, as Ctrl-C does, and waits until it has. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.examples.kv.trial.Ports;
@@ -135,9 +137,8 @@ class ScriptsTest {
     balsaCluster("pause", Integer.toString(follower)).succeeds();
     assertThat(status().get(follower - 1)).contains("paused");
     balsaCluster("resume", Integer.toString(follower)).succeeds();
-    Await.that(
+    await(
         "three that answer",
-        Cluster.SERVES,
         () -> column(status(), 4).stream().allMatch(role -> role.matches("leader|follower")));
 
     List<String> pids = column(status(), 3);
@@ -263,14 +264,14 @@ class ScriptsTest {
             .redirectOutput(out.toFile())
             .start();
     try {
-      Await.that("members that serve", Cluster.SERVES, () -> read(out).contains("Ctrl-C stops"));
+      await("members that serve", () -> read(out).contains("Ctrl-C stops"));
       assertThat(balsaCluster("--members=5").fails(1).err()).contains("a cluster of 2 members");
       assertThat(column(status(), 4)).as("not its own").contains("follower", "leader");
       balsaCluster("add").succeeds();
       List<String> pids = column(status(), 3);
       assertThat(pids).hasSize(3);
       Shell.run("kill", "-INT", Long.toString(foreground.pid())).succeeds();
-      assertThat(foreground.waitFor(120, TimeUnit.SECONDS)).as(read(out)).isTrue();
+      assertThat(foreground.waitFor(DEADLINE_SECONDS, TimeUnit.SECONDS)).as(read(out)).isTrue();
       for (String pid : pids) {
         assertThat(hasEnded(pid)).as("member with pid %s has ended", pid).isTrue();
       }

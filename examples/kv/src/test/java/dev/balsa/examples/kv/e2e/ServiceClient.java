@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.await;
+import static dev.balsa.raft.waiting.Waits.awaitNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
@@ -34,9 +36,8 @@ final class ServiceClient {
   static ServiceClient create(long group, List<ServiceMember> members, int featureLevel) {
     members.forEach(member -> assertThat(member.call("create " + group)).isEqualTo("ok"));
     ServiceClient client = new ServiceClient(group, members);
-    Await.that(
+    await(
         "feature level " + featureLevel + " in group " + group,
-        Cluster.SERVES,
         () -> members.stream().allMatch(member -> client.featureLevel(member) == featureLevel));
     client.writeEveryKindOfEntry();
     return client;
@@ -111,9 +112,8 @@ final class ServiceClient {
 
   /** Each attempt goes to the next member, so retries cross between builds. */
   private String callAny(String request) {
-    return Await.until(
+    return awaitNonNull(
         "an answer to '" + request + "'",
-        Cluster.SERVES,
         () -> members.get(attempts++ % members.size()).attempt(request));
   }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.awaitNonNull;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -87,7 +89,7 @@ final class ServiceMember {
     synchronized (this) {
       process.outputWriter(UTF_8).close();
     }
-    assertThat(process.waitFor(60, TimeUnit.SECONDS)).as(this::describe).isTrue();
+    assertThat(process.waitFor(DEADLINE_SECONDS, TimeUnit.SECONDS)).as(this::describe).isTrue();
     assertThat(process.exitValue()).as(this::describe).isZero();
   }
 
@@ -118,7 +120,7 @@ final class ServiceMember {
   /** Repeats the request until it has an answer. */
   String call(String request) {
     try {
-      return Await.until("an answer to '" + request + "'", Cluster.SERVES, () -> attempt(request));
+      return awaitNonNull("an answer to '" + request + "'", () -> attempt(request));
     } catch (AssertionError e) {
       throw new AssertionError(describe(), e);
     }

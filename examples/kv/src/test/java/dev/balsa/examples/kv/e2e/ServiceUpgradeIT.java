@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.await;
+import static dev.balsa.raft.waiting.Waits.pause;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -110,7 +112,7 @@ class ServiceUpgradeIT {
   private void addUntilStopped() {
     while (!isStopping) {
       clients.forEach(ServiceClient::addInSession);
-      Await.pause(20);
+      pause(20);
     }
   }
 
@@ -149,9 +151,8 @@ class ServiceUpgradeIT {
       }
       // A leader keeps the entries of a follower that has answered within an election timeout.
       String hears = "hears " + client.group() + " " + member.id();
-      Await.that(
+      await(
           member + " to count as down",
-          Cluster.SERVES,
           () -> running().allMatch(each -> each.call(hears).equals("false")));
       running().forEach(client::snapshot);
     }
@@ -165,9 +166,8 @@ class ServiceUpgradeIT {
   private void moveLeadersTo(ServiceMember target) {
     for (ServiceClient client : clients) {
       String leads = "leads " + client.group();
-      Await.that(
+      await(
           target + " as the leader of group " + client.group(),
-          Cluster.SERVES,
           () -> {
             running()
                 .filter(member -> !member.equals(target) && member.call(leads).equals("true"))

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.testkit.FreePorts;
+import dev.balsa.raft.waiting.Waits;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
@@ -148,9 +149,8 @@ final class ShardService implements AutoCloseable {
   }
 
   static void await(ServiceMember host, String request, String answer) {
-    Await.that(
+    Waits.await(
         host + " to answer '" + request + "' with " + answer,
-        Cluster.SERVES,
         () -> host.call(request).equals(answer));
   }
 
@@ -236,9 +236,8 @@ final class ShardService implements AutoCloseable {
 
   void moveLeadersTo(ServiceMember target) {
     for (long group : GROUPS) {
-      Await.that(
+      Waits.await(
           target + " as the leader of group " + group,
-          Cluster.SERVES,
           () -> {
             int leader = Integer.parseInt(target.call("leader " + group));
             if (leader != 0 && leader != target.id()) {

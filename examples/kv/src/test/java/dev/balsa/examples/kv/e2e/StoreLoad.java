@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.await;
+import static dev.balsa.raft.waiting.Waits.pause;
+
 import com.google.protobuf.ByteString;
 import dev.balsa.examples.kv.proto.Compare;
 import dev.balsa.examples.kv.proto.DeleteRangeRequest;
@@ -85,7 +88,7 @@ final class StoreLoad implements AutoCloseable {
       if (output instanceof Written<String> written && written.happened()) {
         lastWritten = written.revision();
       }
-      Await.pause(PACE_MILLIS);
+      pause(PACE_MILLIS);
     }
   }
 
@@ -167,7 +170,7 @@ final class StoreLoad implements AutoCloseable {
   /** Until this many more calls are answered than when it is called. */
   void awaitProgress(int calls) {
     int goal = answered.get() + calls;
-    Await.that(calls + " more answers", Cluster.SERVES, () -> answered.get() >= goal);
+    await(calls + " more answers", () -> answered.get() >= goal);
   }
 
   /** What everybody was told, once they have ended. */

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE;
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -16,7 +19,6 @@ import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -43,7 +45,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class TlsTest {
-  private static final Duration SERVES = Duration.ofSeconds(120);
 
   @TempDir private static Path home;
   private static LocalCluster cluster;
@@ -120,7 +121,7 @@ class TlsTest {
   }
 
   private static void awaitServing(MemberProcess member) {
-    Await.that(member.name() + " serves", SERVES, () -> reads(member));
+    await(member.name() + " serves", () -> reads(member));
   }
 
   /** One short attempt. */
@@ -153,7 +154,7 @@ class TlsTest {
     MemberProcess member = MEMBERS.get(0);
     try (SSLSocket socket =
         (SSLSocket) context.getSocketFactory().createSocket(host(member), member.clientPort())) {
-      socket.setSoTimeout(60_000);
+      socket.setSoTimeout((int) DEADLINE.toMillis());
       socket.setEnabledProtocols(new String[] {"TLSv1.2"});
       socket.startHandshake();
       assertThatThrownBy(
@@ -184,7 +185,14 @@ class TlsTest {
                     .build())
             .build()) {
       ByteSequence key = ByteSequence.from("by", UTF_8);
-      assertThat(client.getKVClient().get(key).get(60, TimeUnit.SECONDS).getKvs().get(0).getValue())
+      assertThat(
+              client
+                  .getKVClient()
+                  .get(key)
+                  .get(DEADLINE_SECONDS, TimeUnit.SECONDS)
+                  .getKvs()
+                  .get(0)
+                  .getValue())
           .isEqualTo(ByteSequence.from("member-3", UTF_8));
     }
   }
@@ -223,7 +231,7 @@ class TlsTest {
     MemberProcess member = MEMBERS.get(2);
     member.kill();
     start(member, "member-2");
-    Await.that("it is refused", SERVES, () -> member.log().contains("it may not connect there"));
+    await("it is refused", () -> member.log().contains("it may not connect there"));
     assertThat(MEMBERS.get(0).log() + MEMBERS.get(1).log())
         .contains("its certificate is not for the host of 127.0.0.3");
     assertThat(reads(member)).isFalse();

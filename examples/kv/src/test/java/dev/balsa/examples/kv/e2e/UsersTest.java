@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.await;
+import static dev.balsa.raft.waiting.Waits.awaitNonNull;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -51,9 +54,8 @@ class UsersTest {
 
   /** As anybody who is asked for a name. */
   private static void awaitServing(MemberProcess member) {
-    Await.that(
+    await(
         member.name() + " serves",
-        Cluster.SERVES,
         () -> Shell.etcdctl(member.endpoint(), ROOT, "get", "x").exit() == 0);
   }
 
@@ -128,9 +130,8 @@ class UsersTest {
       "2=" + cluster.member(2).endpoint(),
       "3=" + cluster.member(3).endpoint()
     };
-    return Await.until(
+    return awaitNonNull(
         "a leader",
-        Cluster.SERVES,
         () -> {
           Matcher leader =
               Pattern.compile("([1-3]) leader [1-9][0-9]* [1-9]")
@@ -151,10 +152,16 @@ class UsersTest {
             .password(ByteSequence.from("a", UTF_8))
             .build()) {
       ByteSequence key = ByteSequence.from("apple/1", UTF_8);
-      client.getKVClient().put(key, ByteSequence.from("1", UTF_8)).get(60, TimeUnit.SECONDS);
+      client
+          .getKVClient()
+          .put(key, ByteSequence.from("1", UTF_8))
+          .get(DEADLINE_SECONDS, TimeUnit.SECONDS);
       MemberProcess leader = awaitLeader();
       leader.kill();
-      client.getKVClient().put(key, ByteSequence.from("2", UTF_8)).get(60, TimeUnit.SECONDS);
+      client
+          .getKVClient()
+          .put(key, ByteSequence.from("2", UTF_8))
+          .get(DEADLINE_SECONDS, TimeUnit.SECONDS);
       cluster.start(leader);
       awaitServing(leader);
       assertThat(

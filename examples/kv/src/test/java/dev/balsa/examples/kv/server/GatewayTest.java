@@ -2,6 +2,7 @@
 package dev.balsa.examples.kv.server;
 
 import static dev.balsa.examples.kv.server.HttpConnection.request;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonParser;
@@ -122,9 +123,7 @@ class GatewayTest {
   }
 
   private void awaitMetric(String series, DoublePredicate condition) throws Exception {
-    while (!condition.test(metric(series))) {
-      Thread.sleep(20);
-    }
+    await(() -> condition.test(metric(series)));
   }
 
   @Test

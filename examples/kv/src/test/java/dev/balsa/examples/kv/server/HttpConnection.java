@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE;
+
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import java.io.BufferedInputStream;
@@ -26,7 +28,7 @@ final class HttpConnection implements AutoCloseable {
 
   HttpConnection(Socket socket) throws IOException {
     this.socket = socket;
-    socket.setSoTimeout(60_000);
+    socket.setSoTimeout((int) DEADLINE.toMillis());
     socket.setTcpNoDelay(true);
     in = new BufferedInputStream(socket.getInputStream());
   }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE;
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -134,7 +136,8 @@ class KvMemberTest {
     kv().put(ServiceFixture.putRequest("b", "1").build());
     member.close();
     member = null;
-    assertThat(ended.get(60, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+    assertThat(ended.get(DEADLINE_SECONDS, TimeUnit.SECONDS).getCode())
+        .isEqualTo(Status.Code.UNAVAILABLE);
   }
 
   @Test
@@ -204,7 +207,7 @@ class KvMemberTest {
 
   private static String send(int port, String bytes) throws IOException {
     try (Socket socket = new Socket("127.0.0.1", port)) {
-      socket.setSoTimeout(20_000);
+      socket.setSoTimeout((int) DEADLINE.toMillis());
       socket.getOutputStream().write(bytes.getBytes(StandardCharsets.ISO_8859_1));
       socket.getOutputStream().flush();
       return new String(socket.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1);

@@ -3,6 +3,8 @@ package dev.balsa.examples.kv.server;
 
 import static dev.balsa.examples.kv.server.ServiceFixture.putRequest;
 import static dev.balsa.examples.kv.server.ServiceFixture.rangeRequest;
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -53,7 +55,7 @@ import picocli.CommandLine;
 
 /** Real members with several kinds of sockets and with raised limits. */
 @Tag("slow")
-@Timeout(120)
+@Timeout(300)
 class ListenersAndLimitsTest {
   @TempDir private Path directory;
   private final List<KvMember> members = new ArrayList<>();
@@ -211,9 +213,7 @@ class ListenersAndLimitsTest {
             .formatted(one, two);
     KvMember second = start("b", (joining + tls).split(" (?=--)"));
     var learner = kv(second);
-    while (learner.range(rangeRequest("a", "").setSerializable(true).build()).getCount() == 0) {
-      TimeUnit.MILLISECONDS.sleep(20);
-    }
+    await(() -> learner.range(rangeRequest("a", "").setSerializable(true).build()).getCount() != 0);
     InetAddress local = InetAddress.getLoopbackAddress();
     assertThat(get(new InetSocketAddress(local, first.clientPort()), false, "/readyz/non_learner"))
         .startsWith("HTTP/1.1 200");
@@ -275,7 +275,7 @@ class ListenersAndLimitsTest {
   void callsBeyondTheStreamLimitWait() throws Exception {
     ManagedChannel channel = channel(start("a", "--max-concurrent-streams=1").clientPort());
     var kv = KVGrpc.newFutureStub(channel);
-    kv.put(putRequest("a", "1").build()).get(60, TimeUnit.SECONDS);
+    kv.put(putRequest("a", "1").build()).get(DEADLINE_SECONDS, TimeUnit.SECONDS);
     var open = channel.newCall(KVGrpc.getPutMethod(), CallOptions.DEFAULT);
     open.start(new ClientCall.Listener<>() {}, new Metadata());
     var waiting = kv.put(putRequest("a", "2").build());
@@ -284,18 +284,17 @@ class ListenersAndLimitsTest {
     open.request(1);
     open.sendMessage(putRequest("a", "3").build());
     open.halfClose();
-    assertThat(waiting.get(60, TimeUnit.SECONDS).getHeader().getRevision()).isEqualTo(4);
+    assertThat(waiting.get(DEADLINE_SECONDS, TimeUnit.SECONDS).getHeader().getRevision())
+        .isEqualTo(4);
   }
 
   @Test
   void onlyItsOwnGateTurnsLeaseReadsOnAndARestartWithoutItTurnsThemOff() throws Exception {
-    KvMember member = start("a", "--feature-gates=LeaseReads=true");
-    while (leaseReadsAfterARead(member) == 0) {
-      Thread.sleep(10);
-    }
+    KvMember leasing = start("a", "--feature-gates=LeaseReads=true");
+    await(() -> leaseReadsAfterARead(leasing) > 0);
     stop();
 
-    member = start("a", "--feature-gates=AllAlpha=true");
+    KvMember member = start("a", "--feature-gates=AllAlpha=true");
     // The first read waits for the first commit, after which the setting is changed.
     var unused = leaseReadsAfterARead(member);
     double before = leaseReadsAfterARead(member);
@@ -307,9 +306,7 @@ class ListenersAndLimitsTest {
   private double leaseReadsAfterARead(KvMember member) throws Exception {
     InetSocketAddress address =
         new InetSocketAddress(InetAddress.getLoopbackAddress(), member.clientPort());
-    while (!get(address, false, "/readyz/linearizable_read").startsWith("HTTP/1.1 200")) {
-      Thread.sleep(10);
-    }
+    await(() -> get(address, false, "/readyz/linearizable_read").startsWith("HTTP/1.1 200"));
     String name = "balsa_lease_reads_total ";
     return get(address, false, "/metrics")
         .lines()

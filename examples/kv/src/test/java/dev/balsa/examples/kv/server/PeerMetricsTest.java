@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server;
 
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.examples.kv.trial.Ports;
@@ -27,7 +28,7 @@ class PeerMetricsTest {
   private final String second = "http://127.0.0.1:" + Ports.reserve();
 
   @Test
-  @Timeout(120)
+  @Timeout(300)
   void aLivePeerHasRoundTripTimesAndAStoppedOneHasSendFailures() throws Exception {
     try (KvMember a = start("a", first)) {
       double failures;
@@ -53,9 +54,7 @@ class PeerMetricsTest {
   }
 
   private static void awaitAbove(KvMember member, String name, double value) throws Exception {
-    while (read(member, name) <= value) {
-      Thread.sleep(200);
-    }
+    await(() -> read(member, name) > value);
   }
 
   /** The value for the member's only peer. */

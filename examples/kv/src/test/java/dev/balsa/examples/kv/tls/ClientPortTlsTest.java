@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.tls;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -128,7 +129,7 @@ class ClientPortTlsTest {
       int port, String path, SSLContext client, String version, String... suites)
       throws IOException {
     try (SSLSocket socket = (SSLSocket) client.getSocketFactory().createSocket("127.0.0.1", port)) {
-      socket.setSoTimeout(60_000);
+      socket.setSoTimeout((int) DEADLINE.toMillis());
       socket.setEnabledProtocols(new String[] {version});
       if (suites.length > 0) {
         socket.setEnabledCipherSuites(suites);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.ledger.demo;
 
+import static dev.balsa.raft.waiting.Waits.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.BufferedReader;
@@ -101,10 +102,9 @@ class ScriptTest {
             .POST(HttpRequest.BodyPublishers.ofString("{\"account\":\"zoe\",\"amount\":1}"))
             .build();
     HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-    int status;
-    do {
-      status = http.send(stray, HttpResponse.BodyHandlers.discarding()).statusCode();
-    } while (status == 503 || status == 504);
+    awaitValue(
+        () -> http.send(stray, HttpResponse.BodyHandlers.discarding()).statusCode(),
+        status -> status != 503 && status != 504);
 
     assertThat(finish(1)).contains("FAILED", "member 1, shard 1, total: expected");
   }

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.harness.network;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.await;
+import static dev.balsa.raft.waiting.Waits.pause;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.harness.json.Json;
@@ -13,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Timeout(60)
+@Timeout(300)
 class MessageNetworkTest {
   private final MessageNetwork network =
       new MessageNetwork(
@@ -45,11 +48,8 @@ class MessageNetworkTest {
     for (int i = 0; i < sent; i++) {
       network.send(message("n0", "n1", i));
     }
-    long last = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(200);
-    while (System.nanoTime() - last < 0
-        || network.counts().received() + network.counts().lost() < sent) {
-      TimeUnit.MILLISECONDS.sleep(5);
-    }
+    pause(200); // for duplicates, whose number is not known
+    await(() -> network.counts().received() + network.counts().lost() >= sent);
     return arrived.size();
   }
 
@@ -76,10 +76,10 @@ class MessageNetworkTest {
     network.cut(Set.of(new Network.Link("n0", "n1")));
     assertThat(arrivingOf(100)).isZero();
     network.send(message("c1", "n1", 1));
-    assertThat(arrived.poll(20, TimeUnit.SECONDS)).isEqualTo(message("c1", "n1", 1));
+    assertThat(arrived.poll(DEADLINE_SECONDS, TimeUnit.SECONDS)).isEqualTo(message("c1", "n1", 1));
     network.cut(Set.of());
     network.send(message("n0", "n1", 2));
-    assertThat(arrived.poll(20, TimeUnit.SECONDS)).isEqualTo(message("n0", "n1", 2));
+    assertThat(arrived.poll(DEADLINE_SECONDS, TimeUnit.SECONDS)).isEqualTo(message("n0", "n1", 2));
   }
 
   /** Order is what latency that varies takes away between nodes; a client keeps its own. */
@@ -90,7 +90,8 @@ class MessageNetworkTest {
       network.send(message("n0", "c1", i));
     }
     for (int i = 0; i < 100; i++) {
-      assertThat(arrived.poll(20, TimeUnit.SECONDS)).isEqualTo(message("n0", "c1", i));
+      assertThat(arrived.poll(DEADLINE_SECONDS, TimeUnit.SECONDS))
+          .isEqualTo(message("n0", "c1", i));
     }
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.threads;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.node.Agent;
@@ -15,7 +16,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class AgentRunnerTest {
   /** Reached only if an awakening is lost. */
-  private static final long PATIENCE_SECONDS = 20;
 
   /**
    * Its work arrives at all the bad moments: when it has just looked for some in vain, the first
@@ -85,7 +85,7 @@ class AgentRunnerTest {
     LateWork agent = new LateWork(waits);
     AgentRunner runner = new AgentRunner(agent, System::nanoTime, "test-late");
     runner.start();
-    assertThat(agent.left.await(PATIENCE_SECONDS, TimeUnit.SECONDS)).isTrue();
+    assertThat(agent.left.await(DEADLINE_SECONDS, TimeUnit.SECONDS)).isTrue();
     runner.stop();
     runner.awaitEnd();
   }
@@ -96,11 +96,11 @@ class AgentRunnerTest {
     LateWork agent = new LateWork(false);
     ExecutorRunner runner = new ExecutorRunner(agent, System::nanoTime, executor);
     runner.start();
-    assertThat(agent.left.await(PATIENCE_SECONDS, TimeUnit.SECONDS)).isTrue();
+    assertThat(agent.left.await(DEADLINE_SECONDS, TimeUnit.SECONDS)).isTrue();
     runner.stop();
     runner.awaitEnd();
     executor.shutdown();
-    assertThat(executor.awaitTermination(PATIENCE_SECONDS, TimeUnit.SECONDS)).isTrue();
+    assertThat(executor.awaitTermination(DEADLINE_SECONDS, TimeUnit.SECONDS)).isTrue();
   }
 
   /** Nobody brings it work: it is to be turned when its time has come. */
@@ -140,7 +140,7 @@ class AgentRunnerTest {
     Clockwork agent = new Clockwork();
     ExecutorRunner runner = new ExecutorRunner(agent, System::nanoTime, executor);
     runner.start();
-    assertThat(agent.left.await(PATIENCE_SECONDS, TimeUnit.SECONDS)).isTrue();
+    assertThat(agent.left.await(DEADLINE_SECONDS, TimeUnit.SECONDS)).isTrue();
     runner.stop();
     runner.awaitEnd();
     executor.shutdownNow();

@@ -2,6 +2,7 @@
 package dev.balsa.examples.kv.server.connection;
 
 import static dev.balsa.examples.kv.server.ServiceFixture.putRequest;
+import static dev.balsa.raft.waiting.Waits.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A member's HTTP routes on a connection that also carries gRPC, as a proxy's does. */
-@Timeout(120)
+@Timeout(300)
 @Tag("slow")
 class HttpOverHttp2Test {
   private static final byte[] GRPC_PUT = Http2Client.prefixed(putRequest("k", "v").build());
@@ -91,16 +92,16 @@ class HttpOverHttp2Test {
 
   private void awaitMetric(String name, DoublePredicate condition) throws Exception {
     try (Http2Client other = connect(member.clientPort())) {
-      while (other
-          .await(other.http("GET", "/metrics"))
-          .body
-          .toString(UTF_8)
-          .lines()
-          .filter(line -> line.startsWith(name + " "))
-          .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
-          .noneMatch(condition)) {
-        Thread.sleep(20);
-      }
+      await(
+          () ->
+              other
+                  .await(other.http("GET", "/metrics"))
+                  .body
+                  .toString(UTF_8)
+                  .lines()
+                  .filter(line -> line.startsWith(name + " "))
+                  .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
+                  .anyMatch(condition));
     }
   }
 

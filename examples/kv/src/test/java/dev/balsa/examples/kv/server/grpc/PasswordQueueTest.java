@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server.grpc;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.examples.kv.proto.AuthenticateRequest;
@@ -50,7 +51,7 @@ class PasswordQueueTest {
     }
     busy.release();
     threads.shutdown();
-    assertThat(threads.awaitTermination(1, TimeUnit.MINUTES)).isTrue();
+    assertThat(threads.awaitTermination(DEADLINE_SECONDS, TimeUnit.SECONDS)).isTrue();
     assertThat(done).hasValue(1_024);
     assertThat(errors).containsExactly(Status.Code.RESOURCE_EXHAUSTED);
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server.grpc;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.examples.kv.proto.WatchCancelRequest;
@@ -43,7 +44,7 @@ public final class WatchClient implements StreamObserver<WatchResponse> {
   /** What comes next: an answer, or how the stream has ended. */
   Object next() {
     try {
-      Object next = heard.poll(30, TimeUnit.SECONDS);
+      Object next = heard.poll(DEADLINE_SECONDS, TimeUnit.SECONDS);
       assertThat(next).as("what comes next").isNotNull();
       return next;
     } catch (InterruptedException e) {

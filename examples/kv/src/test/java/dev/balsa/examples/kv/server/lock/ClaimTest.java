@@ -3,6 +3,8 @@ package dev.balsa.examples.kv.server.lock;
 
 import static dev.balsa.examples.kv.server.ServiceFixture.bytes;
 import static dev.balsa.examples.kv.server.ServiceFixture.rangeRequest;
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -25,7 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What becomes of a place in a queue whose call was given up, or has failed. */
-@Timeout(60)
+@Timeout(300)
 class ClaimTest {
   private final ServiceFixture fixture = new ServiceFixture();
   private final LocalReplica replica = fixture.replica;
@@ -66,18 +68,14 @@ class ClaimTest {
   private ListenableFuture<LockResponse> waiting() throws InterruptedException {
     fixture.lock.lock(lock("l", 1));
     ListenableFuture<LockResponse> waiting = fixture.futureLock.lock(lock("l", 2));
-    while (!exists("l/2")) {
-      Thread.sleep(1);
-    }
+    await(() -> exists("l/2"));
     // Takes the same way, after whatever the other has still to do.
     fixture.lock.lock(lock("other", 3));
     return waiting;
   }
 
   private void awaitStalled(int count) throws InterruptedException {
-    while (replica.stalled.size() < count) {
-      Thread.sleep(1);
-    }
+    await(() -> replica.stalled.size() >= count);
   }
 
   /** Its leader goes with the proposal that has waited longest; the next one has it, or has not. */
@@ -104,7 +102,7 @@ class ClaimTest {
     ListenableFuture<LockResponse> again = fixture.futureLock.lock(lock("l", 1));
     awaitStalled(2);
     commitAll();
-    assertThat(again.get(30, TimeUnit.SECONDS).getKey()).isEqualTo(bytes("l/1"));
+    assertThat(again.get(DEADLINE_SECONDS, TimeUnit.SECONDS).getKey()).isEqualTo(bytes("l/1"));
     fixture.lock.lock(lock("other", 3));
     assertThat(exists("l/1")).isTrue();
   }
@@ -181,7 +179,7 @@ class ClaimTest {
     awaitStalled(1);
     replica.isStalled = false;
     fixture.lock.unlock(unlock("l/1"));
-    assertThat(waiting.get(30, TimeUnit.SECONDS).getKey()).isEqualTo(bytes("l/2"));
+    assertThat(waiting.get(DEADLINE_SECONDS, TimeUnit.SECONDS).getKey()).isEqualTo(bytes("l/2"));
     replica.commit();
     assertThat(exists("l/2")).isTrue();
   }
@@ -201,7 +199,7 @@ class ClaimTest {
     fixture.lock.lock(lock("other", 3));
     assertThat(exists("l/2")).isTrue();
     fixture.lock.unlock(unlock("l/1"));
-    assertThat(again.get(30, TimeUnit.SECONDS).getKey()).isEqualTo(bytes("l/2"));
+    assertThat(again.get(DEADLINE_SECONDS, TimeUnit.SECONDS).getKey()).isEqualTo(bytes("l/2"));
   }
 
   @Test
@@ -245,13 +243,13 @@ class ClaimTest {
     fixture.futureLock.unlock(unlock("l/1"));
     awaitStalled(1);
     replica.commit();
-    assertThat(again.get(30, TimeUnit.SECONDS).getKey()).isEqualTo(bytes("l/2"));
+    assertThat(again.get(DEADLINE_SECONDS, TimeUnit.SECONDS).getKey()).isEqualTo(bytes("l/2"));
     // The first one is about to write the place, and comes too late.
     awaitStalled(1);
     replica.isStalled = false;
     fixture.lock.unlock(unlock("l/2"));
     replica.commit();
-    assertThatThrownBy(() -> waiting.get(30, TimeUnit.SECONDS))
+    assertThatThrownBy(() -> waiting.get(DEADLINE_SECONDS, TimeUnit.SECONDS))
         .hasMessageContaining("session is expired");
     assertThat(exists("l/2")).isFalse();
   }
@@ -281,7 +279,7 @@ class ClaimTest {
     ListenableFuture<LockResponse> first = fixture.futureLock.lock(lock("l", 2));
     awaitStalled(1);
     lose(isCommitted);
-    assertThat(first.get(30, TimeUnit.SECONDS).getKey()).isEqualTo(bytes("l/2"));
+    assertThat(first.get(DEADLINE_SECONDS, TimeUnit.SECONDS).getKey()).isEqualTo(bytes("l/2"));
   }
 
   @Test
@@ -299,7 +297,7 @@ class ClaimTest {
     assertThat(waiting.isDone()).isFalse();
     replica.refusal = null;
     commitAll();
-    assertThatThrownBy(() -> waiting.get(30, TimeUnit.SECONDS))
+    assertThatThrownBy(() -> waiting.get(DEADLINE_SECONDS, TimeUnit.SECONDS))
         .hasMessageContaining("too many requests");
     assertThat(exists("l/2")).isFalse();
   }

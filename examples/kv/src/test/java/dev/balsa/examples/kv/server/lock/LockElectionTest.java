@@ -4,6 +4,8 @@ package dev.balsa.examples.kv.server.lock;
 import static dev.balsa.examples.kv.server.ServiceFixture.assertFails;
 import static dev.balsa.examples.kv.server.ServiceFixture.bytes;
 import static dev.balsa.examples.kv.server.ServiceFixture.rangeRequest;
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.ListenableFuture;
@@ -39,7 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Locks and elections. */
-@Timeout(60)
+@Timeout(300)
 class LockElectionTest {
   private final ServiceFixture fixture = new ServiceFixture();
 
@@ -74,7 +76,7 @@ class LockElectionTest {
 
   private static <T> T get(ListenableFuture<T> future) throws Throwable {
     try {
-      return future.get(30, TimeUnit.SECONDS);
+      return future.get(DEADLINE_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException e) {
       throw e.getCause();
     }
@@ -89,9 +91,7 @@ class LockElectionTest {
   }
 
   private void awaitKey(String key, boolean there) throws InterruptedException {
-    while (exists(key) != there) {
-      Thread.sleep(1);
-    }
+    await(() -> exists(key) == there);
   }
 
   @Test

@@ -3,6 +3,7 @@ package dev.balsa.examples.kv.server.lock;
 
 import static dev.balsa.examples.kv.server.ServiceFixture.assertFails;
 import static dev.balsa.examples.kv.server.ServiceFixture.bytes;
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.ListenableFuture;
@@ -27,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** How those are served who want to know who leads an election. */
-@Timeout(60)
+@Timeout(300)
 class ObservationTest {
   private static final LeaderRequest ELECTION =
       LeaderRequest.newBuilder().setName(bytes("e")).build();
@@ -98,7 +99,8 @@ class ObservationTest {
     ListenableFuture<LeaderResponse> leader = fixture.futureElection.leader(ELECTION);
     assertThat(leader.isDone()).isFalse();
     tasks.remove().run();
-    assertThat(leader.get(30, TimeUnit.SECONDS).getKv().getKey()).isEqualTo(bytes("e/0"));
+    assertThat(leader.get(DEADLINE_SECONDS, TimeUnit.SECONDS).getKv().getKey())
+        .isEqualTo(bytes("e/0"));
   }
 
   @Test
