@@ -411,7 +411,7 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
   private void disconnect() {
     shards.values().forEach(ShardCalls::abort);
     hosts.close();
-    var unused = hosts.loop.parent().shutdownGracefully(50, 1000, TimeUnit.MILLISECONDS);
+    var unused = hosts.loop.parent().shutdownGracefully(0, 1000, TimeUnit.MILLISECONDS);
   }
 
   /** The settings of a client. For one thread at a time. */

@@ -90,6 +90,7 @@ public final class GrpcServer {
           "bindSessions",
           "bindSessions needs client certificates to know the callers; set tls(...)");
     }
+    GrpcLog.ignoreClosedStreams();
     MemoryBudget budget = options.newBudget();
     PortMeters meters =
         new PortMeters(
