@@ -8,6 +8,7 @@ import dev.balsa.remote.proto.Failure;
 import dev.balsa.remote.proto.Request;
 import dev.balsa.remote.proto.Response;
 import dev.balsa.remote.proto.ResponseBatch;
+import dev.balsa.remote.proto.WatchRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -44,8 +45,11 @@ class ConnectionTest extends RemoteFixture {
   }
 
   private PendingCall send(int bytes) {
-    var call =
-        new PendingCall(Request.newBuilder().setCommand(ByteString.copyFrom(new byte[bytes])));
+    return send(Request.newBuilder().setCommand(ByteString.copyFrom(new byte[bytes])));
+  }
+
+  private PendingCall send(Request.Builder request) {
+    var call = new PendingCall(request);
     onLoop(() -> connection.send(call, call.result::complete));
     return call;
   }
@@ -69,6 +73,49 @@ class ConnectionTest extends RemoteFixture {
         .isEqualTo(Failure.Outcome.UNKNOWN);
     assertThat(calls.get(5).result.get().getFailure().getOutcome())
         .isEqualTo(Failure.Outcome.REFUSED);
+  }
+
+  private void passAttemptTimeout() {
+    Duration timeout = Duration.ofSeconds(10);
+    onLoop(() -> connection.closeIfSilent(timeout, System.nanoTime() + 2 * timeout.toNanos()));
+  }
+
+  private void tick(int count) {
+    for (int i = 0; i < count; i++) {
+      onLoop(() -> hosts.tick(Duration.ofHours(1), Duration.ofSeconds(1)));
+    }
+  }
+
+  @Test
+  void aSlowQueryStaysWithItsHostWhileOtherCallsMoveOn() throws Exception {
+    PendingCall query = send(Request.newBuilder().setQuery(encoded("total")));
+    PendingCall command = send(1);
+    passAttemptTimeout();
+    passAttemptTimeout();
+    assertThat(command.result.get().getFailure().getReason()).isEqualTo("UNREACHABLE");
+    assertThat(connection.isReady()).isFalse();
+    respond(2);
+    assertThat(query.result.get().hasFailure()).isFalse();
+    tick(1);
+    assertThat(connection.isClosed()).isTrue();
+  }
+
+  @Test
+  void aSlowQueryMovesOnWhenItsHostFallsSilent() throws Exception {
+    PendingCall query = send(Request.newBuilder().setQuery(encoded("total")));
+    passAttemptTimeout();
+    tick(13);
+    assertThat(connection.isClosed()).isTrue();
+    assertThat(query.result.get().getFailure().getDetail()).contains("no answer to a ping");
+  }
+
+  @Test
+  void aConnectionThatOnlyWatchesLeavesASilentHostAfterThreeSeconds() {
+    send(Request.newBuilder().setWatch(WatchRequest.newBuilder().setQuery(encoded("total"))));
+    tick(29);
+    assertThat(connection.isClosed()).isFalse();
+    tick(1);
+    assertThat(connection.isClosed()).isTrue();
   }
 
   @Test

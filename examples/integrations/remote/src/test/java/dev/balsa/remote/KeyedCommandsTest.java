@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -53,7 +54,7 @@ class KeyedCommandsTest extends RemoteFixture {
     client.proposeOnce("a", 1L).get();
     relay.dropsResponses = true;
     var lost = client.proposeOnce("b", 1L);
-    TestCluster.await(() -> host.machine.total == 2);
+    await(() -> host.machine.total == 2);
     client.close();
     assertThat(outcome(lost)).isEqualTo("OUTCOME_UNKNOWN/ effect=true retry=true");
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.netty.tls.Certificates;
@@ -18,8 +19,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** A name changes its address. The JVM does not know this hosts file, so its cache cannot help. */
+@Isolated
 class MovedHostTest extends RemoteFixture {
   private static final String HOSTS_FILE = "jdk.net.hosts.file";
   private Path hosts;
@@ -52,10 +55,11 @@ class MovedHostTest extends RemoteFixture {
       closing(old.accept());
       Files.writeString(hosts, "127.0.0.1 pod-0.invalid\n");
       Duration never = Duration.ofDays(1);
-      while (!known.loop.submit(first::isClosed).get()) {
-        known.loop.submit(() -> known.tick(never, never)).get();
-        Thread.sleep(10);
-      }
+      await(
+          () -> {
+            known.loop.submit(() -> known.tick(never, never)).get();
+            return known.loop.submit(first::isClosed).get();
+          });
       assertThat(known.loop.submit(known::problem).get()).contains("has a new address");
     } finally {
       known.loop.submit(known::close).get();
@@ -86,6 +90,14 @@ class MovedHostTest extends RemoteFixture {
 
     assertRefused(client(to.apply("pod-1.invalid").timeout(Duration.ofSeconds(2))).propose(1L), "");
     assertThat(cluster.host(1).machine.total).isEqualTo(1);
+  }
+
+  @Test
+  void aSilentAddressDoesNotHideTheOthersOfItsName() throws Exception {
+    Files.writeString(hosts, "127.0.0.2 service.invalid\n127.0.0.1 service.invalid\n");
+    closing(new ServerSocket(port, 50, InetAddress.getByName("127.0.0.2")));
+    var builder = RemoteClient.builder("service.invalid:" + port).plaintext();
+    assertThat(client(builder.attemptTimeout(Duration.ofHours(1))).query("total").get()).isZero();
   }
 
   @Test

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
+import static dev.balsa.raft.waiting.GroupWaits.awaitServed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -192,7 +193,7 @@ class OrderedRemoteTest extends RemoteFixture {
     Relay relay = closing(new Relay(portOf(host)));
     var builder = RemoteClient.builder(relay.address()).discovery(false);
     var client = client(builder.timeout(Duration.ofMillis(1500)));
-    var session = client.openOrderedSession().get();
+    var session = awaitServed(client::openOrderedSession);
     relay.dropsResponses = true;
     var calls = List.of(session.propose(1L), session.propose(1L));
     TestCluster.await(() -> host.machine.total == 2);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.node.Indexed;
@@ -54,7 +55,7 @@ class ProxyTest extends RemoteFixture {
 
     frozen.dropsResponses = true;
     Future<Indexed<Long>> unanswered = client.propose(1L);
-    TestCluster.await(() -> cluster.host(1).machine.total == 2);
+    await(() -> cluster.host(1).machine.total == 2);
     proxy.backendPort = cluster.host(2).server.port();
     assertThat(unanswered.get().result()).isEqualTo(2);
 
@@ -75,7 +76,7 @@ class ProxyTest extends RemoteFixture {
     // Each redirect names the address of host 2, and makes the client dial the proxy again.
     Future<Indexed<Long>> elsewhere = client.propose(2, 5L);
     int before = proxy.accepted();
-    TestCluster.await(() -> proxy.accepted() >= before + 4 || elsewhere.isDone());
+    await(() -> proxy.accepted() >= before + 4 || elsewhere.isDone());
     assertThat(elsewhere).isNotDone();
 
     proxy.backendPort = cluster.host(2).server.port();

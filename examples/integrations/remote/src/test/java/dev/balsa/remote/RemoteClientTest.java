@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -92,8 +93,7 @@ class RemoteClientTest extends RemoteFixture {
         });
     var node = cluster.host(1).node;
     var client = client(cluster.host(node.status().leader() % 3 + 1).address);
-    TestCluster.await(
-        () -> client.query("total").join() == 0 && lastAsked.get() == node.status().leader());
+    await(() -> client.query("total").join() == 0 && lastAsked.get() == node.status().leader());
     var leader = cluster.host(lastAsked.get());
     List<Long> sums = new ArrayList<>(List.of(client.propose(1L).get().result()));
     loadDuring(client, 0, CompletableFuture.runAsync(leader::stop), sums);
@@ -113,13 +113,19 @@ class RemoteClientTest extends RemoteFixture {
     assertThat(client.query(shard, "total").get()).isEqualTo(sums.size());
   }
 
+  /** A client that leaves a silent relay only when the test cuts it. */
+  private static RemoteClient.Builder stayingWith(Relay relay) {
+    Duration never = Duration.ofHours(1);
+    return RemoteClient.builder(relay.address()).attemptTimeout(never).pingTimeout(never);
+  }
+
   /** The second of two commands is applied, and its response is lost. */
   private Future<Indexed<Long>> loseResponse(
       RemoteClient<Long, Long, String, Long> client, Relay relay) throws Exception {
     client.propose(1L).get();
     relay.dropsResponses = true;
     var call = client.propose(1L);
-    TestCluster.await(() -> cluster.host(1).machine.total == 2);
+    await(() -> cluster.host(1).machine.total == 2);
     return call;
   }
 
@@ -161,8 +167,7 @@ class RemoteClientTest extends RemoteFixture {
   void expiredSessionIsReplacedOnlyForCommandsThatCannotHaveRun() throws Exception {
     var host = single(server -> server);
     Relay relay = closing(new Relay(host.server.port()));
-    var client =
-        client(RemoteClient.builder(relay.address()).attemptTimeout(Duration.ofMinutes(1)));
+    var client = client(stayingWith(relay));
     var call = loseResponse(client, relay);
     closeSessions(host);
     relay.cut();
@@ -176,8 +181,7 @@ class RemoteClientTest extends RemoteFixture {
   void sessionThatAnotherClientHasUsedIsReplacedAndNothingRunsTwice() throws Exception {
     var host = single(server -> server);
     Relay relay = closing(new Relay(host.server.port()));
-    var client =
-        client(RemoteClient.builder(relay.address()).attemptTimeout(Duration.ofMinutes(1)));
+    var client = client(stayingWith(relay));
     var call = loseResponse(client, relay);
     useAllSessions(host, 1_000_000);
     relay.cut();
@@ -210,7 +214,7 @@ class RemoteClientTest extends RemoteFixture {
         .changeLimits(SessionLimits.DEFAULT.withMaxSessions(1))
         .get();
     Relay relay = closing(new Relay(host.server.port()));
-    var client = client(RemoteClient.builder(relay.address()).maxRequests(1));
+    var client = client(stayingWith(relay).maxRequests(1));
     var call = loseResponse(client, relay);
     assertRefused(client.propose(1L), "OVERLOADED", "maxRequests=1");
     client.close();
@@ -225,7 +229,7 @@ class RemoteClientTest extends RemoteFixture {
     var client = client(RemoteClient.builder(host.address).timeout(Duration.ofMillis(500)));
     assertRefused(client.propose(1L), host.address, "timeout=500 ms");
     closing(host.builder().bind(host.address).start());
-    TestCluster.await(() -> client.propose(0L).handle((sum, failure) -> failure == null).join());
+    await(() -> client.propose(0L).handle((sum, failure) -> failure == null).join());
     assertThat(host.machine.total).isZero();
   }
 
@@ -237,7 +241,7 @@ class RemoteClientTest extends RemoteFixture {
     var client = client(host.address);
     var nested = client.propose(1L).thenApply(sum -> client.query("total").join());
     gate.complete(true);
-    TestCluster.await(nested::isDone);
+    await(nested::isDone);
     assertThatThrownBy(nested::get).hasMessageContaining("would deadlock");
   }
 
@@ -263,10 +267,10 @@ class RemoteClientTest extends RemoteFixture {
             .start(directory.resolve("other"), 1, false, server -> server)
             .host(1);
     var client = client(RemoteClient.builder(host.address).timeout(Duration.ofSeconds(1)));
-    TestCluster.await(() -> client.query("total").handle((sum, e) -> e == null).join());
+    await(() -> client.query("total").handle((sum, e) -> e == null).join());
     host.server.close();
     closing(other.builder().bind(host.address).start());
-    TestCluster.await(
+    await(
         () ->
             client
                 .propose(1L)

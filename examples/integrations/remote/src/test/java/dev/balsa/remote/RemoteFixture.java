@@ -17,6 +17,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
@@ -26,15 +27,24 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Closes what a test has opened. */
-@Timeout(120)
+/**
+ * Closes what a test has opened. Tests run concurrently, since many wait for a real timeout. One
+ * that reads the log or sets a system property needs {@code @Isolated}.
+ */
+@Execution(ExecutionMode.CONCURRENT)
+@Timeout(300)
 public abstract class RemoteFixture {
   @TempDir protected Path directory;
   protected final TestCluster cluster = new TestCluster();
   private final ArrayDeque<AutoCloseable> opened = new ArrayDeque<>();
 
   protected TestCluster.Host single(UnaryOperator<RemoteServer.Builder> settings) throws Exception {
+    // Founding takes a few ticks. The election timeout stays at 1 s.
+    cluster.options =
+        cluster.options.andThen(it -> it.tick(Duration.ofMillis(20)).electionTicks(50));
     return cluster.start(directory, 1, false, settings).host(1);
   }
 
@@ -64,6 +74,10 @@ public abstract class RemoteFixture {
 
   protected static Request.Builder add(long amount) {
     return Request.newBuilder().setCommand(ByteString.copyFrom(Codec.LONG.encode(amount)));
+  }
+
+  protected static ByteString encoded(String query) {
+    return ByteString.copyFrom(Codec.STRING.encode(query));
   }
 
   protected static void assertRefused(Future<?> call, String... text) {

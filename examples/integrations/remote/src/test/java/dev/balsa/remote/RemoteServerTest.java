@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -23,12 +24,9 @@ import io.grpc.TlsChannelCredentials;
 import io.grpc.stub.ClientCalls;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
-import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
-import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -136,15 +134,9 @@ class RemoteServerTest extends RemoteFixture {
     TrustManagerFactory trust = ca.root.toTrustManagerFactory();
     var host = single(server -> server);
     String address = closing(host.builder().tls(keys, trust).start()).address();
-    PrintStream err = System.err;
-    var log = new ByteArrayOutputStream();
-    System.setErr(new PrintStream(log, true, StandardCharsets.UTF_8));
-    try {
+    try (var log = new CapturedLog()) {
       assertThat(refusal(RemoteClient.builder(address))).contains("TLS handshake failed");
-      TestCluster.await(
-          () -> log.toString(StandardCharsets.UTF_8).contains("the client does not use TLS"));
-    } finally {
-      System.setErr(err);
+      await(() -> log.text().contains("the client does not use TLS"));
     }
     assertThat(
             refusal(
@@ -284,7 +276,7 @@ class RemoteServerTest extends RemoteFixture {
     host.machine.onApply = gate::join;
     var client = client(host.address);
     var first = client.propose(1L);
-    TestCluster.await(() -> host.machine.total == 1);
+    await(() -> host.machine.total == 1);
     var retried = client.propose(1L);
     ManagedChannel channel = channel(host.server);
     var admin = AdminGrpc.newBlockingStub(channel);

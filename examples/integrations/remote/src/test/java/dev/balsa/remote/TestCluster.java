@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
+import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
@@ -15,7 +18,6 @@ import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
-import dev.balsa.remote.server.LocalGroups;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -98,6 +100,10 @@ public final class TestCluster implements AutoCloseable {
           : RemoteServer.of(PROTOCOL, host, shards, Total::answer);
     }
 
+    RaftNode<?> mainGroup() {
+      return shards == null ? node : shards.catalog();
+    }
+
     public boolean reaches(long other) {
       return host.isReachable(other);
     }
@@ -116,6 +122,7 @@ public final class TestCluster implements AutoCloseable {
   public boolean isPreset;
   public Supplier<Total> shardMachines = Total::new;
   public Consumer<Members> beforeStart = founders -> {};
+  public Consumer<NodeOptions.Builder> options = defaults -> {};
   private Path directory;
   private boolean isSharded;
   private UnaryOperator<RemoteServer.Builder> settings;
@@ -135,15 +142,7 @@ public final class TestCluster implements AutoCloseable {
     for (int id = 1; id <= count; id++) {
       launch(id, members);
     }
-    for (Host host : hosts) {
-      RaftNode<?> main = isSharded ? host.shards.catalog() : host.node;
-      await(
-          () ->
-              main.status().leader() != 0
-                  && main.status().membership().isBound()
-                  && new LocalGroups(main, null, null).foundingId() != 0
-                  && main.status().membership().featureLevel() == RaftHost.supportedFeatureLevel());
-    }
+    awaitSettled(hosts.stream().map(Host::mainGroup).toList());
     return this;
   }
 
@@ -164,6 +163,7 @@ public final class TestCluster implements AutoCloseable {
     var builder =
         RaftHost.builder()
             .self(id)
+            .options(options)
             .storage(Wal.in(WalConfig.of(directory.resolve("host" + id)).withSegmentBytes(1 << 20)))
             .transport(NettyTransport.builder().bind(it.peerAddress).build());
     if (isPreset) {

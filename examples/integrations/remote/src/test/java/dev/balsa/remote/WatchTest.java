@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
-import static dev.balsa.remote.TestCluster.await;
+import static dev.balsa.raft.waiting.Waits.await;
+import static dev.balsa.raft.waiting.Waits.awaitNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -35,23 +36,19 @@ class WatchTest extends RemoteFixture {
     consumers.shutdownNow();
   }
 
-  private static void awaitParked(RemoteServer server, int count) throws InterruptedException {
+  private static void awaitParked(RemoteServer server, int count) {
     await(() -> metric(server, "watches") == count);
   }
 
-  private Host awaitWatched(int hosts) throws InterruptedException {
-    Host[] found = new Host[1];
-    await(
-        () -> {
-          found[0] =
-              LongStream.rangeClosed(1, hosts)
-                  .mapToObj(cluster::host)
-                  .filter(host -> metric(host.server, "watches") > 0)
-                  .findAny()
-                  .orElse(null);
-          return found[0] != null;
-        });
-    return found[0];
+  private Host awaitWatched(int hosts) {
+    return awaitNonNull(
+        "a host with a watch",
+        () ->
+            LongStream.rangeClosed(1, hosts)
+                .mapToObj(cluster::host)
+                .filter(host -> metric(host.server, "watches") > 0)
+                .findAny()
+                .orElse(null));
   }
 
   @Test

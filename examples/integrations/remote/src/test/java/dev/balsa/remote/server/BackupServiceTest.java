@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote.server;
 
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -77,7 +78,7 @@ class BackupServiceTest extends RemoteFixture {
     TestCluster.Host host = start();
     long group = (1L << 62) + 1;
     var node = host.host.group(group, new Large());
-    TestCluster.await(() -> node.readyTerm() != 0);
+    await(() -> node.readyTerm() != 0);
 
     var slow = fetch(group);
     ByteString first = slow.read().getData();
@@ -87,11 +88,11 @@ class BackupServiceTest extends RemoteFixture {
     assertThat(metric(server, "memory_bytes")).isLessThan(4 << 20);
 
     abandoned.cancel("no longer wanted", null);
-    TestCluster.await(() -> metric(server, "memory_bytes") < 2 << 20);
+    await(() -> metric(server, "memory_bytes") < 2 << 20);
     assertThat(rest(fetch(group)).size()).isGreaterThan(STATE_BYTES);
     assertThat(Backup.verify(first.concat(rest(slow)).newInput(), any -> {}).bytes())
         .isGreaterThan(STATE_BYTES);
-    TestCluster.await(() -> metric(server, "memory_bytes") == 0);
+    await(() -> metric(server, "memory_bytes") == 0);
   }
 
   @Test
@@ -109,7 +110,7 @@ class BackupServiceTest extends RemoteFixture {
     var empty = stub.restoreShard();
     empty.halfClose();
     assertThatThrownBy(empty::read).hasMessageContaining("has no message");
-    TestCluster.await(() -> metric(server, "memory_bytes") == 0);
+    await(() -> metric(server, "memory_bytes") == 0);
   }
 
   private void assertUploadRefused(ByteString data, long maxBytes, String text) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote.server;
 
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,7 +13,6 @@ import dev.balsa.raft.service.TypedClient;
 import dev.balsa.remote.RemoteFixture;
 import dev.balsa.remote.RemoteServer;
 import dev.balsa.remote.TestCa;
-import dev.balsa.remote.TestCluster;
 import dev.balsa.remote.proto.DataGrpc;
 import dev.balsa.remote.proto.DataGrpc.DataBlockingStub;
 import dev.balsa.remote.proto.Empty;
@@ -33,7 +33,7 @@ class CallersTest extends RemoteFixture {
   void callerGetsHalfOfTheSessionsOnlyWithThePreset(boolean isPreset) throws Exception {
     cluster.isPreset = isPreset;
     var host = single(server -> server);
-    TestCluster.await(() -> GroupSettings.of(host.node).isStrict() == isPreset);
+    await(() -> GroupSettings.of(host.node).isStrict() == isPreset);
     TypedClient.of(Codec.LONG, host.node)
         .changeLimits(SessionLimits.DEFAULT.withMaxSessions(4))
         .get();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote.server;
 
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,7 +10,6 @@ import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.remote.RemoteClient;
 import dev.balsa.remote.RemoteFixture;
-import dev.balsa.remote.TestCluster;
 import java.time.Duration;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
@@ -34,12 +34,12 @@ class HaltedGroupTest extends RemoteFixture {
     // A call that was retried until its timeout would outlast the test.
     var client = client(RemoteClient.builder(first.address).timeout(Duration.ofMinutes(10)));
     client.propose(shard, 1L).get();
-    TestCluster.await(() -> node(1).status().membership().featureLevel() >= 3);
+    await(() -> node(1).status().membership().featureLevel() >= 3);
 
     var machine = isSharded ? first.shards.replica(1).get().machine() : first.machine;
     node(1).read(() -> machine.total = Long.MAX_VALUE).get();
     assertThat(client.propose(shard, 1L).get().result()).isEqualTo(2);
-    TestCluster.await(() -> node(1).haltScope().orElse(null) == HaltedEntry.Scope.REPLICA);
+    await(() -> node(1).haltScope().orElse(null) == HaltedEntry.Scope.REPLICA);
     assertThat(client(first.address).query(shard, "total").get()).isEqualTo(2);
 
     assertUnknown(client.propose(shard, Long.MAX_VALUE), "HALTED");

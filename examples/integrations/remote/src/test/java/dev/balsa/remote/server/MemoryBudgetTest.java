@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote.server;
 
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -27,6 +28,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -64,6 +66,8 @@ class MemoryBudgetTest extends RemoteFixture {
 
   @BeforeEach
   void start() throws Exception {
+    // Queries must stay queued for as long as a test holds the apply thread.
+    cluster.options = it -> it.requestTimeout(Duration.ofHours(1));
     host = single(builder -> builder);
     host.server.close();
     server =
@@ -88,7 +92,7 @@ class MemoryBudgetTest extends RemoteFixture {
     for (AutoCloseable client : clients) {
       client.close();
     }
-    TestCluster.await(() -> used() == 0);
+    await(() -> used() == 0);
     assertThat(peak.get()).isLessThanOrEqualTo(BUDGET);
   }
 
@@ -137,7 +141,7 @@ class MemoryBudgetTest extends RemoteFixture {
     pipeline.read();
     pipeline.write(
         batch(50, LARGE_QUERY).toBuilder().mergeFrom(batch(20, add(1).setId(1).build())).build());
-    TestCluster.await(() -> host.machine.total == 20 && metric(server, "requests_in_flight") == 0);
+    await(() -> host.machine.total == 20 && metric(server, "requests_in_flight") == 0);
     assertThat(used()).isBetween(4L * MIB, BUDGET * 5 / 8);
     List<Response> responses = new ArrayList<>();
     while (responses.size() < 70) {
@@ -156,7 +160,7 @@ class MemoryBudgetTest extends RemoteFixture {
               // Without a key or a session, a retry would apply the command again.
               assertThat(failure.getRetryable()).isEqualTo(!isCommand);
             });
-    TestCluster.await(() -> used() < MemoryBudget.SMALL_BYTES);
+    await(() -> used() < MemoryBudget.SMALL_BYTES);
     pipeline.write(batch(1, LARGE_QUERY));
     assertThat(pipeline.read().getResponses(0).hasValue()).isTrue();
   }
@@ -169,13 +173,13 @@ class MemoryBudgetTest extends RemoteFixture {
       call.start(new ClientCall.Listener<>() {}, new Metadata());
       call.sendMessage(batch(40, LARGE_QUERY));
       int queries = 40 * i;
-      TestCluster.await(
+      await(
           () -> metric(server, "queries") == queries && metric(server, "requests_in_flight") == 0);
     }
     for (int i = 0; i < 20; i++) {
       announceUploads(1, MIB / 2);
     }
-    TestCluster.await(() -> used() > BUDGET - 5 * MIB); // no large answer fits
+    await(() -> used() > BUDGET - 5 * MIB); // no large answer fits
     var other = javaClient();
     assertThat(other.query(10L).get()).hasSize(10);
     assertThat(other.query(MIB - 4L).get().length).isEqualTo(MIB - 4);
@@ -185,7 +189,7 @@ class MemoryBudgetTest extends RemoteFixture {
   @Test
   void uploadsAreChargedFromTheirLengthPrefix() throws Exception {
     announceUploads(100, MIB);
-    TestCluster.await(() -> metric(server, "overloaded") >= 85);
+    await(() -> metric(server, "overloaded") >= 85);
     assertThat(used()).isGreaterThan(4 * MIB);
     assertThat(javaClient().query(10L).get()).hasSize(10);
   }
@@ -197,7 +201,7 @@ class MemoryBudgetTest extends RemoteFixture {
     var ran = new CompletableFuture<Boolean>();
     onQuery = () -> ran.complete(true);
     Socket socket = announceUploads(20, request.length);
-    TestCluster.await(() -> metric(server, "overloaded") + used() / MIB == 20);
+    await(() -> metric(server, "overloaded") + used() / MIB == 20);
     long refused = metric(server, "overloaded");
     assertThat(refused).isPositive();
     for (int at = 0; at < request.length; at += 16 << 10) {
@@ -205,7 +209,7 @@ class MemoryBudgetTest extends RemoteFixture {
       int flags = end == request.length ? 1 : 0;
       socket.getOutputStream().write(frame(0, flags, 1, Arrays.copyOfRange(request, at, end)));
     }
-    TestCluster.await(() -> ran.isDone() || metric(server, "overloaded") > refused);
+    await(() -> ran.isDone() || metric(server, "overloaded") > refused);
     assertThat(ran).isDone();
   }
 
@@ -240,13 +244,13 @@ class MemoryBudgetTest extends RemoteFixture {
     try {
       ManagedChannel channel = connect();
       DataGrpc.newBlockingV2Stub(channel).pipeline().write(batch(100, SMALL_QUERY));
-      TestCluster.await(() -> runs.get() == 1 && metric(server, "requests_in_flight") == 100);
+      await(() -> runs.get() == 1 && metric(server, "requests_in_flight") == 100);
       channel.shutdownNow();
-      TestCluster.await(() -> used() == 100 * DataService.REQUEST_BYTES);
+      await(() -> used() == 100 * DataService.REQUEST_BYTES);
     } finally {
       gate.complete(true);
     }
-    TestCluster.await(() -> metric(server, "requests_in_flight") == 0);
+    await(() -> metric(server, "requests_in_flight") == 0);
     assertThat(runs).hasValue(1);
   }
 
@@ -266,7 +270,7 @@ class MemoryBudgetTest extends RemoteFixture {
         pipeline.write(batch(10, SMALL_QUERY));
         started.get();
         var waiting = isAlone ? CompletableFuture.completedFuture(new byte[1]) : other.query(1L);
-        TestCluster.await(() -> metric(server, "requests_in_flight") >= (isAlone ? 10 : 11));
+        await(() -> metric(server, "requests_in_flight") >= (isAlone ? 10 : 11));
         Thread.sleep(DataService.QUERY_SLICE.toMillis() + 1);
         gate.complete(true);
         assertThat(waiting.get()).hasSize(1);
@@ -287,7 +291,7 @@ class MemoryBudgetTest extends RemoteFixture {
     for (int i = 0; i < 40; i++) {
       announceUploads(128, 1);
     }
-    TestCluster.await(() -> metric(server, "overloaded") > 0 && used() > BUDGET / 2);
+    await(() -> metric(server, "overloaded") > 0 && used() > BUDGET / 2);
     assertThat(javaClient().query(10L).get()).hasSize(10);
   }
 
@@ -336,7 +340,7 @@ class MemoryBudgetTest extends RemoteFixture {
     onQuery = gate::join;
     try {
       Stream.generate(() -> data.call(padded)).limit(20).forEach(call -> {});
-      TestCluster.await(() -> metric(server, "overloaded") >= 17);
+      await(() -> metric(server, "overloaded") >= 17);
       assertThat(used()).isGreaterThan(4 * MIB);
     } finally {
       gate.complete(true);

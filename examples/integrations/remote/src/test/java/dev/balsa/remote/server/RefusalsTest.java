@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote.server;
 
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,7 +11,6 @@ import dev.balsa.remote.Protocol;
 import dev.balsa.remote.RemoteClient;
 import dev.balsa.remote.RemoteFixture;
 import dev.balsa.remote.RemoteServer;
-import dev.balsa.remote.TestCluster;
 import dev.balsa.remote.proto.AdminGrpc;
 import dev.balsa.remote.proto.CreateRequest;
 import dev.balsa.remote.proto.DataGrpc;
@@ -85,10 +85,10 @@ class RefusalsTest extends RemoteFixture {
       pipeline.read();
       try {
         pipeline.write(RequestBatch.newBuilder().addRequests(add(1).setId(7)).build());
-        TestCluster.await(() -> host.machine.total == total + 1);
+        await(() -> host.machine.total == total + 1);
         pipeline.write(RequestBatch.newBuilder().addAllRequests(bad).build());
         pipeline.write(RequestBatch.newBuilder().addRequests(add(1)).build());
-        TestCluster.await(() -> metric(host.server, "refused") > refused);
+        await(() -> metric(host.server, "refused") > refused);
       } finally {
         gate.complete(true);
       }
@@ -162,7 +162,7 @@ class RefusalsTest extends RemoteFixture {
     host.machine.onApply = gate::join;
     var first = DataGrpc.newFutureStub(data.getChannel()).call(add(1).build());
     try {
-      TestCluster.await(() -> host.machine.total == 1);
+      await(() -> host.machine.total == 1);
       assertStatus(() -> data.call(add(1).build()), Status.Code.ABORTED, "OVERLOADED");
       assertThat(metric(host.server, "requests_in_flight")).isEqualTo(1);
     } finally {
