@@ -59,7 +59,7 @@ final class ClientServices {
       throws StartException {
     LeaderWatch leaderWatch =
         new LeaderWatch(
-            () -> context.replica().status().leader() != 0, timer, config.election().toMillis());
+            () -> context.replica().followsLeader(), timer, config.election().toMillis());
     MemberChanges changes =
         new MemberChanges(
             context, timer, System::nanoTime, config.election().multipliedBy(CHANGE_ELECTIONS));

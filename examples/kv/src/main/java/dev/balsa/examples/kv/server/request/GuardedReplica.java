@@ -45,6 +45,11 @@ public final class GuardedReplica implements Replica {
   }
 
   @Override
+  public boolean followsLeader() {
+    return Replica.super.followsLeader() && !node.condition().has(Limit.DISK_BEHIND);
+  }
+
+  @Override
   public List<RepairStatus> repairs() {
     return node.repairs();
   }

@@ -37,6 +37,11 @@ public interface Replica {
     return false;
   }
 
+  /** Whether it knows a leader, and can store what that one commits. */
+  default boolean followsLeader() {
+    return status().leader() != 0;
+  }
+
   /** This node, whose store may be served at once. */
   static Replica of(RaftNode<Result> node) {
     return new GuardedReplica(node, false);
