@@ -4,6 +4,7 @@ package dev.balsa.spring;
 import static dev.balsa.spring.PropertyException.require;
 
 import dev.balsa.micrometer.BalsaMetrics;
+import dev.balsa.raft.diagnosis.Readiness;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
@@ -149,7 +150,7 @@ public final class BalsaAutoConfiguration {
 
     @Bean
     HostHealth balsaGroupHealth(RaftHost host, RaftNode<?> balsaNode) {
-      return new HostHealth(host, balsaNode, null, HostHealth.PATIENCE);
+      return new HostHealth(host, balsaNode, null, Readiness.PATIENCE);
     }
   }
 
@@ -184,7 +185,7 @@ public final class BalsaAutoConfiguration {
 
     @Bean
     HostHealth balsaShardsHealth(RaftHost host, Shards<?, ?, ?> shards) {
-      return new HostHealth(host, shards.catalog(), shards, HostHealth.PATIENCE);
+      return new HostHealth(host, shards.catalog(), shards, Readiness.PATIENCE);
     }
   }
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote.server;
 
+import dev.balsa.raft.diagnosis.Readiness;
 import dev.balsa.raft.node.RaftNode;
-import dev.balsa.raft.node.ReplicaCondition.Use;
 import dev.balsa.remote.common.Failures;
 import dev.balsa.remote.proto.AdminGrpc;
 import dev.balsa.remote.proto.DataGrpc;
@@ -13,6 +13,7 @@ import dev.balsa.remote.proto.HealthGrpc;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.NullMarked;
@@ -20,18 +21,31 @@ import org.jspecify.annotations.NullMarked;
 /** gRPC's standard health service. It needs no permission. Safe for any thread. */
 @NullMarked
 final class HealthService extends HealthGrpc.HealthImplBase {
-  private final LocalGroups groups;
+  private static final long POLL_MILLIS = 25;
+
+  /** Half of the second that a Kubernetes probe allows by default. */
+  private static final int MAX_POLLS = 20;
+
+  private final RaftNode<?> main;
+  private final Readiness readiness;
   private final InFlight inFlight;
   private final boolean hasData;
 
   HealthService(LocalGroups groups, InFlight inFlight, boolean hasData) {
-    this.groups = groups;
+    this.main = groups.main();
+    this.readiness = groups.shards() == null ? Readiness.of(main) : Readiness.of(groups.shards());
     this.inFlight = inFlight;
     this.hasData = hasData;
   }
 
   @Override
   public void check(HealthCheckRequest request, StreamObserver<HealthCheckResponse> out) {
+    // Without a handler, a response to a cancelled call throws.
+    ((ServerCallStreamObserver<HealthCheckResponse>) out).setOnCancelHandler(() -> {});
+    afterCatchUp(MeteredCall.current().connection.loop(), MAX_POLLS, () -> answer(request, out));
+  }
+
+  private void answer(HealthCheckRequest request, StreamObserver<HealthCheckResponse> out) {
     ServingStatus status = statusOf(request.getService());
     if (status == ServingStatus.SERVICE_UNKNOWN) {
       out.onError(
@@ -55,11 +69,9 @@ final class HealthService extends HealthGrpc.HealthImplBase {
             out.onNext(HealthCheckResponse.newBuilder().setStatus(status).build());
           }
         };
-    var timer =
-        MeteredCall.current()
-            .connection
-            .loop()
-            .scheduleWithFixedDelay(poll, 0, 1, TimeUnit.SECONDS);
+    var loop = MeteredCall.current().connection.loop();
+    loop.execute(() -> afterCatchUp(loop, MAX_POLLS, poll));
+    var timer = loop.scheduleWithFixedDelay(poll, 1, 1, TimeUnit.SECONDS);
     out.setOnCancelHandler(() -> timer.cancel(false));
     out.setOnCloseHandler(() -> timer.cancel(false));
   }
@@ -69,15 +81,24 @@ final class HealthService extends HealthGrpc.HealthImplBase {
     if (service.equals(AdminGrpc.SERVICE_NAME)) {
       isServing = true; // it is needed most when the groups are not well
     } else if (service.isEmpty() || (hasData && service.equals(DataGrpc.SERVICE_NAME))) {
-      // Shards work without a quorum of the catalog.
-      isServing = isLed(groups.main()) || groups.all().stream().anyMatch(HealthService::isLed);
+      isServing = readiness.isReady();
     } else {
       return ServingStatus.SERVICE_UNKNOWN;
     }
     return isServing && !inFlight.isClosed() ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
   }
 
-  private static boolean isLed(RaftNode<?> node) {
-    return node.condition().permits(Use.READY) && node.status().leader() != 0;
+  /**
+   * A host that has just started with little to replay is about to be ready, so the first answer
+   * waits briefly.
+   */
+  private void afterCatchUp(ScheduledExecutorService loop, int pollsLeft, Runnable answer) {
+    if (pollsLeft == 0 || readiness.isCaughtUp() || !Readiness.serves(main)) {
+      answer.run();
+    } else {
+      var unused =
+          loop.schedule(
+              () -> afterCatchUp(loop, pollsLeft - 1, answer), POLL_MILLIS, TimeUnit.MILLISECONDS);
+    }
   }
 }
