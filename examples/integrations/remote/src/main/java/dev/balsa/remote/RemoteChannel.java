@@ -25,6 +25,9 @@ final class RemoteChannel<C, R> implements OrderedSession.Channel<C, Indexed<R>>
   private static final String OLDER_SERVER =
       "set one of command, query, open_session and close_session";
 
+  /** For a server of an earlier release, which does not report it. */
+  private static final Duration ASSUMED_TIME_TO_LIVE = Duration.ofMinutes(1);
+
   private final RemoteClient<C, R, ?, ?> client;
   private final EventLoop loop;
   private final long shard;
@@ -77,7 +80,8 @@ final class RemoteChannel<C, R> implements OrderedSession.Channel<C, Indexed<R>>
   @Override
   public OrderedSession.Command<Indexed<R>> prepare(C command) {
     Request.Builder request =
-        client.admit("INVALID_COMMAND", () -> client.withCommand(Request.newBuilder(), command));
+        RemoteClient.build(
+            "INVALID_COMMAND", () -> client.withCommand(Request.newBuilder(), command));
     if (openCommands.getAndIncrement() == 0) {
       progressNanos = System.nanoTime();
     }
@@ -87,6 +91,8 @@ final class RemoteChannel<C, R> implements OrderedSession.Channel<C, Indexed<R>>
   private final class Prepared implements OrderedSession.Command<Indexed<R>> {
     /** Never changed, because the loop changes the request of each attempt. */
     private final Request.Builder template;
+
+    private volatile boolean isReleased;
 
     Prepared(Request.Builder template) {
       this.template = template;
@@ -109,7 +115,8 @@ final class RemoteChannel<C, R> implements OrderedSession.Channel<C, Indexed<R>>
                   .setSequence(sequence)
                   .setAcknowledged(acknowledged));
       attempt.isOrdered = true;
-      attempt.startNanos = progressNanos; // a retry does not get a new timeout
+      // A retry does not get a new timeout, but a renewal of the session does.
+      attempt.startNanos = isReleased ? System.nanoTime() : progressNanos;
       return client.send(attempt, client::resultOf, () -> {});
     }
 
@@ -117,7 +124,7 @@ final class RemoteChannel<C, R> implements OrderedSession.Channel<C, Indexed<R>>
     public void release() {
       progressNanos = System.nanoTime();
       openCommands.decrementAndGet();
-      client.release();
+      isReleased = true;
     }
   }
 
@@ -139,10 +146,30 @@ final class RemoteChannel<C, R> implements OrderedSession.Channel<C, Indexed<R>>
     }
     CompletableFuture<Boolean> timer = new ClientFuture<>(loop);
     // A listener, because it also runs when the loop stops and cancels the task.
-    var unused =
+    var scheduled =
         loop.schedule(() -> {}, pause.toNanos(), TimeUnit.NANOSECONDS)
             .addListener(task -> timer.complete(true));
+    var unused = timer.whenComplete((elapsed, failure) -> scheduled.cancel(false));
     return timer;
+  }
+
+  @Override
+  public CompletableFuture<Duration> timeToLive() {
+    // No session has the id 0, so this only fetches the answer.
+
+    Request.Builder request = Request.newBuilder().setShard(shard).setCloseSession(0);
+    return client.send(new PendingCall(request), RemoteChannel::timeToLiveOf, () -> {});
+  }
+
+  private static Duration timeToLiveOf(Response closed) {
+    return closed.hasValue()
+        ? Duration.ofMillis(closed.getValue().asReadOnlyByteBuffer().getLong())
+        : ASSUMED_TIME_TO_LIVE;
+  }
+
+  @Override
+  public CompletableFuture<OrderedSession<C, Indexed<R>>> openAnother() {
+    return client.openOrderedSession(shard);
   }
 
   @Override

@@ -158,8 +158,9 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
 
   /**
    * Opens a session whose commands a shard applies in the order of their calls. It needs feature
-   * level 5. Its open commands count toward {@code maxRequests}, and one beyond that ends it. So
-   * does a command that is the oldest for {@code timeout}, or closing this client.
+   * level 5. Its commands {@linkplain OrderedSession#propose queue in the session}, and do not
+   * count toward {@code maxRequests}. It ends if a command is the oldest for {@code timeout}, or
+   * this client is closed.
    */
   public CompletableFuture<OrderedSession<C, Indexed<R>>> openOrderedSession(long shard) {
     return RemoteChannel.open(this, openSession.toBuilder().setShard(shard), hosts.loop, timeout);
@@ -270,23 +271,27 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
   <T> CompletableFuture<T> call(
       String reasonIfInvalid, Supplier<Request.Builder> request, Function<Response, T> decoder) {
     try {
-      return send(new PendingCall(admit(reasonIfInvalid, request)), decoder, this::release);
+      return send(
+          new PendingCall(admit(build(reasonIfInvalid, request))), decoder, capacity::release);
     } catch (RemoteRefusedException e) {
       return CompletableFuture.failedFuture(e);
     }
   }
 
-  /** Builds a request and takes one of {@code maxRequests} for it, or throws the refusal. */
-  Request.Builder admit(String reasonIfInvalid, Supplier<Request.Builder> request) {
-    Request.Builder built;
+  /** Builds a request, or throws the refusal. */
+  static Request.Builder build(String reasonIfInvalid, Supplier<Request.Builder> request) {
     try {
-      built = request.get();
+      return request.get();
     } catch (RuntimeException e) {
       throw new RemoteRefusedException(reasonIfInvalid, "the request does not encode: " + e);
     } catch (StackOverflowError e) {
       throw new RemoteRefusedException(
           "TOO_LARGE", "the request is nested too deeply for its codec to encode; flatten it");
     }
+  }
+
+  /** Takes one of {@code maxRequests} for a request, or throws the refusal. */
+  private Request.Builder admit(Request.Builder built) {
     if (!capacity.tryAcquire()) {
       throw new RemoteRefusedException(
           "OVERLOADED",
@@ -295,10 +300,6 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
               + " calls in flight; wait for some, or raise the limit");
     }
     return built;
-  }
-
-  void release() {
-    capacity.release();
   }
 
   boolean isClosed() {

@@ -171,20 +171,45 @@ class OrderedRemoteTest extends RemoteFixture {
   }
 
   @Test
-  void aCommandThatIsRefusedForGoodEndsTheSession() throws Exception {
+  void commandsQueueBeyondMaxRequestsAndAnInvalidOneFailsTheFlush() throws Exception {
     var host = single(server -> server);
     CompletableFuture<Boolean> mayApply = new CompletableFuture<>();
     var client = client(RemoteClient.builder(host.address).maxRequests(2));
     var session = client.openOrderedSession().get();
     host.machine.onApply = mayApply::join;
-    var calls = Stream.generate(() -> session.propose(1L)).limit(4).toList();
+    var calls = Stream.generate(() -> session.propose(1L)).limit(3000).toList();
+    var flushed = session.flush();
+    var invalid = session.propose(null);
+    var later = session.propose(1L);
     assertThat(calls).noneMatch(Future::isDone);
     mayApply.complete(true);
 
-    assertThat(calls.get(1).get().result()).isEqualTo(2);
-    assertRefused(calls.get(2), "OVERLOADED", "maxRequests=2");
-    assertThat(failureOf(calls.get(3)).mayHaveEffect()).isFalse();
-    assertThat(client.query("total").get()).isEqualTo(2);
+    flushed.get();
+    assertThat(calls.get(2999).getNow(null).result()).isEqualTo(3000);
+    assertRefused(invalid, "INVALID_COMMAND");
+    assertRefused(session.flush(), "INVALID_COMMAND");
+    assertThat(failureOf(later).mayHaveEffect()).isFalse();
+    assertThat(client.query("total").get()).isEqualTo(3000);
+  }
+
+  @Test
+  @Tag("slow")
+  void keptSessionsOutliveAYoungerOne() throws Exception {
+    var host = single(server -> server);
+    TypedClient.of(Codec.LONG, host.node)
+        .changeLimits(SessionLimits.DEFAULT.withTimeToLive(Duration.ofSeconds(5)))
+        .get();
+    var client = client(host.address);
+    var fresh = client.openOrderedSession().get().keepAlive();
+    var used = client.openOrderedSession().get().keepAlive();
+    used.propose(1L).get();
+    used.propose(1L).get();
+    var younger = client.openOrderedSession().get();
+    var control = host.node.machineControl().orElseThrow();
+    host.node.readWhen(control::openSessions, open -> open <= 2, Duration.ofMinutes(1)).get();
+    assertRefused(younger.propose(1L), "SESSION_EXPIRED");
+    assertThat(used.propose(1L).get().result()).isEqualTo(3);
+    assertThat(fresh.propose(1L).get().result()).isEqualTo(4);
   }
 
   @Test

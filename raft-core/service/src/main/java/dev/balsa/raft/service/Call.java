@@ -121,6 +121,16 @@ final class Call<R, T extends @Nullable Object> {
     return result;
   }
 
+  /** A user's supplier of members may throw, and the futures must still end. */
+  static <V extends @Nullable Object> CompletableFuture<V> guarded(
+      Supplier<CompletableFuture<V>> step) {
+    try {
+      return step.get();
+    } catch (RuntimeException | Error e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
   private static Throwable unwrapped(Throwable failure) {
     Throwable cause = failure.getCause();
     return failure instanceof CompletionException && cause != null ? cause : failure;

@@ -62,7 +62,17 @@ final class LocalChannel<C, R> implements OrderedSession.Channel<C, Applied<R>> 
 
   @Override
   public CompletableFuture<?> after(Duration pause) {
-    return client.member().thenCompose(node -> node.after(pause));
+    return client.after(pause);
+  }
+
+  @Override
+  public CompletableFuture<Duration> timeToLive() {
+    return client.timeToLive();
+  }
+
+  @Override
+  public CompletableFuture<OrderedSession<C, Applied<R>>> openAnother() {
+    return client.openOrderedSession();
   }
 
   @Override

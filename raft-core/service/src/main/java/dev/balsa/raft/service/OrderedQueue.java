@@ -8,7 +8,9 @@ import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.service.OrderedSession.Command;
 import dev.balsa.raft.spi.ExponentialBackoff;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
@@ -42,8 +44,16 @@ final class OrderedQueue<T> {
   /** Another client has used the session's numbers, so a gap in ours proves nothing. */
   private static final Set<String> SHARED = Set.of("ALREADY_ACKNOWLEDGED", "COMMAND_MISMATCH");
 
+  /** What is delivered to a caller. */
+  interface Outcome {
+    void complete();
+  }
+
+  /** Waits for the commands up to this sequence number. */
+  private record Flush(long sequence, CompletableFuture<@Nullable Void> future) {}
+
   /** One call. Its fields are guarded by the queue until it is delivered. */
-  static final class Entry<T> {
+  static final class Entry<T> implements Outcome {
     private final long sequence;
     private @Nullable Command<T> command;
     private long bytes = ENTRY_OVERHEAD_BYTES;
@@ -64,7 +74,8 @@ final class OrderedQueue<T> {
       this.sequence = sequence;
     }
 
-    void complete() {
+    @Override
+    public void complete() {
       if (command != null) {
         command.release();
       }
@@ -84,8 +95,9 @@ final class OrderedQueue<T> {
     }
   }
 
-  private final long session;
   private final long retryNanos;
+  private final Queue<Flush> flushes = new ArrayDeque<>();
+  private long session;
 
   /** The oldest entry that is not delivered; null if there is none. */
   private @Nullable Entry<T> head;
@@ -119,6 +131,9 @@ final class OrderedQueue<T> {
   /** What the commands after the first delivered failure get, if they cannot run. */
   private @Nullable RaftException ending;
 
+  /** The failure of the first command that was given up. */
+  private @Nullable RaftException firstFailure;
+
   /** Whether a command can never run, so that no later one can. */
   private boolean hasGap;
 
@@ -127,6 +142,14 @@ final class OrderedQueue<T> {
   OrderedQueue(long session, long retryNanos) {
     this.session = session;
     this.retryNanos = retryNanos;
+  }
+
+  synchronized long session() {
+    return session;
+  }
+
+  synchronized void setSession(long id) {
+    session = id;
   }
 
   Entry<T> add(Command<T> command, LongSupplier clock) {
@@ -207,6 +230,17 @@ final class OrderedQueue<T> {
 
   synchronized boolean isEnded() {
     return refusal != null;
+  }
+
+  /** Returns a future that is delivered after the commands so far. */
+  synchronized CompletableFuture<@Nullable Void> flush() {
+    Flush flush = new Flush(lastSequence, awaited.<@Nullable Void>newIncompleteFuture());
+    flushes.add(flush);
+    return flush.future;
+  }
+
+  private boolean isFlushDue() {
+    return !flushes.isEmpty() && flushes.element().sequence <= delivered;
   }
 
   /** Refuses further commands, and returns a new future for the caller. */
@@ -323,7 +357,8 @@ final class OrderedQueue<T> {
 
   /** If true, the caller must call {@link #nextOutcome} until that returns null. */
   synchronized boolean tryBeginDelivering() {
-    if (isDelivering || (head == null ? refusal == null : !isDecided(head))) {
+    boolean isDue = isFlushDue() || (head == null ? refusal != null : isDecided(head));
+    if (isDelivering || !isDue) {
       return false;
     }
     isDelivering = true;
@@ -334,8 +369,18 @@ final class OrderedQueue<T> {
     return entry.hasRun || entry.failure != null || ending != null;
   }
 
-  /** Removes the head if its outcome is decided. The caller then completes it. */
-  synchronized @Nullable Entry<T> nextOutcome(LongSupplier clock) {
+  /**
+   * Removes a flush that is due, or the head if its outcome is decided. The caller then completes
+   * it.
+   */
+  synchronized @Nullable Outcome nextOutcome(LongSupplier clock) {
+    if (isFlushDue()) {
+      CompletableFuture<@Nullable Void> future = flushes.remove().future;
+      RaftException failure = firstFailure;
+      return failure == null
+          ? () -> future.complete(null)
+          : () -> future.completeExceptionally(failure);
+    }
     Entry<T> entry = head;
     if (entry == null || !isDecided(entry)) {
       isDelivering = false;
@@ -379,5 +424,8 @@ final class OrderedQueue<T> {
                 "OUTCOME_UNKNOWN",
                 false)
             : cause;
+    if (firstFailure == null) {
+      firstFailure = entry.failure;
+    }
   }
 }

@@ -5,7 +5,6 @@ import dev.balsa.raft.node.RaftException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * run, and the session goes on. Any other failure <em>ends</em> the session: that command and all
  * later ones fail, and {@link RaftException#mayHaveEffect} says for each whether it may have run.
  * The session is never reopened. Like any session, it expires after the group's time to live
- * without a command.
+ * without a command, unless it is {@linkplain #keepAlive kept alive}.
  *
  * <p><b>Threads.</b> Safe for any thread, but calls that overlap have no defined order. Futures
  * complete one at a time, in the order of the calls, and their callbacks must not block.
@@ -28,10 +27,18 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class OrderedSession<C, T> {
-  private final Channel<C, T> channel;
-  private final long id;
+
   private final OrderedQueue<T> queue;
   private final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
+  private final KeepAlive keepAlive;
+
+  /** Replaced only under the queue's lock, and only until {@link #isUsed}. */
+  private volatile Channel<C, T> channel;
+
+  private volatile boolean isUsed;
+
+  /** An early command that has run. A renewal repeats it. */
+  private volatile OrderedQueue.@Nullable Attempt<T> sample;
 
   /**
    * How a session reaches its group. Implement it only to carry ordered sessions over a protocol of
@@ -59,6 +66,20 @@ public final class OrderedSession<C, T> {
 
     /** Closes the session in the group, with retries. */
     CompletableFuture<?> close();
+
+    /** For {@link #keepAlive}: the group's current time to live; by default 1 hour. */
+    default CompletableFuture<Duration> timeToLive() {
+      return CompletableFuture.completedFuture(SessionLimits.DEFAULT.timeToLive());
+    }
+
+    /**
+     * For {@link #keepAlive}: opens a session that takes the place of one without any command. By
+     * default it fails, and such a session expires.
+     */
+    default CompletableFuture<OrderedSession<C, T>> openAnother() {
+      return CompletableFuture.failedFuture(
+          new UnsupportedOperationException("this channel does not implement openAnother"));
+    }
   }
 
   /**
@@ -76,14 +97,18 @@ public final class OrderedSession<C, T> {
      */
     CompletableFuture<T> send(long sequence, long acknowledged);
 
-    /** Called once, before the caller learns the outcome. */
+    /**
+     * Called once, before the caller learns the outcome. Only {@link #keepAlive} sends it
+     * afterwards.
+     */
     default void release() {}
   }
 
   private OrderedSession(Channel<C, T> channel, long id, Duration retryTime) {
     this.channel = Objects.requireNonNull(channel, "channel");
-    this.id = id;
+
     this.queue = new OrderedQueue<>(id, retryTime.toNanos());
+    this.keepAlive = new KeepAlive(new Renewal(), channel::nanoTime);
   }
 
   /**
@@ -99,7 +124,21 @@ public final class OrderedSession<C, T> {
 
   /** As {@link Session#id}. */
   public long id() {
-    return id;
+    return queue.session();
+  }
+
+  /**
+   * Keeps this session from expiring until it is closed, and returns it. It renews the session
+   * three times per {@linkplain SessionLimits#timeToLive time to live}, with one to three log
+   * entries each time. Calling it again has no effect.
+   *
+   * <p>The session can still expire if it cannot reach its group for two thirds of that time, or if
+   * the time to live is lowered to less than a third at once. That is logged, and the next command
+   * fails. Until the first command, a renewal changes the {@link #id}.
+   */
+  public OrderedSession<C, T> keepAlive() {
+    keepAlive.start();
+    return this;
   }
 
   /**
@@ -110,12 +149,21 @@ public final class OrderedSession<C, T> {
    * <p>Cancelling the future does not withdraw the command.
    */
   public CompletableFuture<T> propose(C command) {
+    markUsed();
     OrderedQueue.Entry<T> entry = enqueue(command);
     send();
     // After sending, so that it derives from an attempt and refuses a wait that would deadlock.
     CompletableFuture<T> future = queue.futureOf(entry);
     deliver();
     return future;
+  }
+
+  private void markUsed() {
+    if (!isUsed) {
+      synchronized (queue) {
+        isUsed = true;
+      }
+    }
   }
 
   private OrderedQueue.Entry<T> enqueue(C command) {
@@ -133,6 +181,18 @@ public final class OrderedSession<C, T> {
     return queue.add(prepared, channel::nanoTime);
   }
 
+  /**
+   * Completes when all commands that were proposed before have run, after their futures. If one of
+   * them has ended the session, this fails with that command's failure, as does every later call. A
+   * command that was rejected by the state machine or skipped has run; only its own future reports
+   * that.
+   */
+  public CompletableFuture<@Nullable Void> flush() {
+    CompletableFuture<@Nullable Void> result = queue.flush();
+    deliver();
+    return result;
+  }
+
   /** Whether further commands are refused, because the session has ended or was closed. */
   public boolean isEnded() {
     return queue.isEnded();
@@ -142,10 +202,14 @@ public final class OrderedSession<C, T> {
    * Refuses further commands, waits for the earlier ones, and then frees the session in the group.
    * A session that has ended does that by itself. Once this has succeeded, no command whose outcome
    * is unknown can still be applied. Call it again if it fails.
+   *
+   * <p>It also succeeds if commands have failed. Call {@link #flush} first to learn of that.
    */
   public CompletableFuture<@Nullable Void> close() {
+    markUsed();
+    keepAlive.stop();
     CompletableFuture<@Nullable Void> result = queue.close();
-    forward(closed.isCompletedExceptionally() ? guarded(channel::close) : closed, result);
+    forward(closed.isCompletedExceptionally() ? Call.guarded(channel::close) : closed, result);
     deliver();
     return result;
   }
@@ -158,7 +222,7 @@ public final class OrderedSession<C, T> {
         next != null;
         next = queue.nextAttempt(channel.maxUnacknowledged())) {
       OrderedQueue.Attempt<T> attempt = next;
-      CompletableFuture<T> sent = guarded(attempt::send);
+      CompletableFuture<T> sent = Call.guarded(attempt::send);
       queue.onAwaiting(sent);
       var unused = sent.whenComplete((result, failure) -> onAttemptEnded(attempt, result, failure));
     }
@@ -166,7 +230,11 @@ public final class OrderedSession<C, T> {
 
   private void onAttemptEnded(
       OrderedQueue.Attempt<T> attempt, @Nullable T result, @Nullable Throwable failure) {
+    if (sample == null && KeepAlive.hasDecoded(failure)) {
+      sample = attempt;
+    }
     if (failure == null) {
+      keepAlive.resume();
       channel.onResult(Objects.requireNonNull(result));
       queue.onResult(attempt, result);
     } else {
@@ -180,7 +248,7 @@ public final class OrderedSession<C, T> {
   }
 
   private void resumeAfter(Duration pause) {
-    CompletableFuture<?> timer = guarded(() -> channel.after(pause));
+    CompletableFuture<?> timer = Call.guarded(() -> channel.after(pause));
     queue.onAwaiting(timer);
     var unused =
         timer.whenComplete(
@@ -202,7 +270,8 @@ public final class OrderedSession<C, T> {
     // The window has moved. The thread that brought the result may have found it still full.
     send();
     if (queue.tryFinish()) {
-      forward(guarded(channel::close), closed);
+      keepAlive.stop();
+      forward(Call.guarded(channel::close), closed);
     }
   }
 
@@ -218,13 +287,46 @@ public final class OrderedSession<C, T> {
             });
   }
 
-  /** A user's supplier of members may throw, and the futures must still end. */
-  private static <V extends @Nullable Object> CompletableFuture<V> guarded(
-      Supplier<CompletableFuture<V>> step) {
-    try {
-      return step.get();
-    } catch (RuntimeException | Error e) {
-      return CompletableFuture.failedFuture(e);
+  private final class Renewal implements KeepAlive.Target {
+    @Override
+    public long id() {
+      return queue.session();
+    }
+
+    @Override
+    public CompletableFuture<?> renew() {
+      OrderedQueue.Attempt<T> repeated = sample;
+      if (repeated != null) {
+        return KeepAlive.expecting(RejectedException.Reason.ALREADY_ACKNOWLEDGED, repeated.send());
+      }
+      return isUsed
+          ? CompletableFuture.completedFuture(true)
+          : channel.openAnother().thenCompose(fresh -> exchange(fresh).close());
+    }
+
+    /** Returns the channel that is left over. */
+    private Channel<C, T> exchange(OrderedSession<C, T> fresh) {
+      long freshId = fresh.id();
+      synchronized (queue) {
+        // A new session would not recognize a command that the old one has applied.
+        if (isUsed) {
+          return fresh.channel;
+        }
+        Channel<C, T> old = channel;
+        channel = fresh.channel;
+        queue.setSession(freshId);
+        return old;
+      }
+    }
+
+    @Override
+    public CompletableFuture<Duration> timeToLive() {
+      return channel.timeToLive();
+    }
+
+    @Override
+    public CompletableFuture<?> after(Duration pause) {
+      return channel.after(pause);
     }
   }
 }

@@ -2,10 +2,12 @@
 package dev.balsa.raft.service;
 
 import dev.balsa.raft.model.Refusal;
+import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.service.RejectedException.Reason;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.NavigableMap;
 import java.util.Objects;
@@ -30,7 +32,15 @@ public final class Session<C, R> {
   private static final long MAX_WAITING_BYTES = 64L << 20;
 
   private final TypedClient<C, R> client;
-  private final long id;
+  private final KeepAlive keepAlive;
+
+  /** Replaced only while no call is open and none has run. */
+  private volatile long id;
+
+  /** A command that has run. A renewal carries it. */
+  private volatile TypedClient.@Nullable Encoded<C> sample;
+
+  private boolean isClosed;
 
   /** The calls that have a sequence number, by that number. */
   private final NavigableMap<Long, OpenCall> inFlight = new TreeMap<>();
@@ -66,7 +76,8 @@ public final class Session<C, R> {
     }
   }
 
-  Session(TypedClient<C, R> client, long id, int maxUnacknowledged) {
+  Session(TypedClient<C, R> client, long id, int maxUnacknowledged, NanoClock clock) {
+    this.keepAlive = new KeepAlive(new Renewal(), clock);
     this.client = client;
     this.id = id;
     this.maxUnacknowledged = maxUnacknowledged;
@@ -78,6 +89,21 @@ public final class Session<C, R> {
    */
   public long id() {
     return id;
+  }
+
+  /**
+   * Keeps this session from expiring until it is closed, and returns it. It renews the session
+   * three times per {@linkplain SessionLimits#timeToLive time to live}, with one to three log
+   * entries each time. Calling it again has no effect.
+   *
+   * <p>The session can still expire if it cannot reach its group for two thirds of that time, or if
+   * the time to live is lowered to less than a third at once. That is logged, and the next command
+   * fails. Until the first command, a renewal changes the {@link #id}. So do not use this for a
+   * session whose id you pass to {@link TypedClient#proposeInSession}.
+   */
+  public Session<C, R> keepAlive() {
+    keepAlive.start();
+    return this;
   }
 
   /**
@@ -167,6 +193,7 @@ public final class Session<C, R> {
               boolean isOver = onEnded(call, applied, failure);
               sendWaiting();
               if (failure == null) {
+                keepAlive.resume();
                 result.complete(applied);
               } else if (isOver) {
                 result.completeExceptionally(failure);
@@ -179,6 +206,9 @@ public final class Session<C, R> {
   private synchronized boolean onEnded(
       OpenCall call, @Nullable Applied<R> applied, @Nullable Throwable failure) {
     inFlight.remove(call.sequence);
+    if (sample == null && KeepAlive.hasDecoded(failure)) {
+      sample = call.command;
+    }
     if (applied != null && applied.clock != null) {
       maxUnacknowledged = applied.clock.limits().maxUnacknowledged;
     }
@@ -222,7 +252,53 @@ public final class Session<C, R> {
 
   /** As {@link TypedClient#closeSession}. Commands still in flight may be rejected. */
   public CompletableFuture<@Nullable Void> close() {
+    synchronized (this) {
+      isClosed = true;
+    }
+    keepAlive.stop();
     return client.closeSession(id);
+  }
+
+  private final class Renewal implements KeepAlive.Target {
+    @Override
+    public long id() {
+      return id;
+    }
+
+    @Override
+    public CompletableFuture<?> renew() {
+      TypedClient.Encoded<C> command = sample;
+      if (command == null) {
+        return client.openSession().thenCompose(fresh -> client.closeSession(exchange(fresh.id)));
+      }
+      // The table notes the use, and then rejects a number so far beyond the window.
+      return KeepAlive.expecting(
+          Reason.LIMIT_REACHED,
+          client.withRetryTime(Duration.ZERO).proposeEncoded(id, Long.MAX_VALUE, 0, command));
+    }
+
+    /** Returns the id that is left over. */
+    private long exchange(long fresh) {
+      synchronized (Session.this) {
+        // A new session would not recognize a command that the old one has applied.
+        if (isClosed || sample != null || !inFlight.isEmpty()) {
+          return fresh;
+        }
+        long old = id;
+        id = fresh;
+        return old;
+      }
+    }
+
+    @Override
+    public CompletableFuture<Duration> timeToLive() {
+      return client.timeToLive();
+    }
+
+    @Override
+    public CompletableFuture<?> after(Duration pause) {
+      return client.after(pause);
+    }
   }
 
   /**

@@ -176,11 +176,20 @@ public final class TypedClient<C, R> {
 
   /** Opens a session, with retries. One that an earlier attempt opened is left to expire. */
   public CompletableFuture<Session<C, R>> openSession() {
+    AtomicReference<NanoClock> clock = new AtomicReference<>();
     return call(
-        first -> attemptOf(new Operation.Open()),
+        first -> {
+          clock.set(first.clock());
+          return attemptOf(new Operation.Open());
+        },
         retryTime,
         Route::current,
-        applied -> new Session<>(this, applied.openedSession, windowAt(applied)));
+        applied ->
+            new Session<>(
+                this,
+                applied.openedSession,
+                windowAt(applied),
+                Objects.requireNonNull(clock.get())));
   }
 
   /**
@@ -256,6 +265,27 @@ public final class TypedClient<C, R> {
         Route::current,
         (payload, first) ->
             attemptOf(new Operation.Sequenced(session, sequence, acknowledged, payload)));
+  }
+
+  /** A delay on the current member. Cancelling it releases its place there. */
+  CompletableFuture<?> after(Duration pause) {
+    CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    CompletableFuture<Void> result =
+        member()
+            .thenCompose(
+                node -> {
+                  CompletableFuture<Void> delay = node.after(pause);
+                  var unusedEnd = ended.thenRun(() -> delay.cancel(false));
+                  return delay;
+                });
+    var unused = result.whenComplete((none, failure) -> ended.complete(true));
+    return result;
+  }
+
+  /** As far as the current member has applied. */
+  CompletableFuture<Duration> timeToLive() {
+    return member()
+        .thenApply(node -> SessionLimits.of(node).orElse(SessionLimits.DEFAULT).timeToLive());
   }
 
   /** The member that the next call would use. */

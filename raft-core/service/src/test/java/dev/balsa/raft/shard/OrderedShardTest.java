@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.OrderedSession;
+import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedClient;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -60,5 +62,21 @@ class OrderedShardTest {
         .hasMessageContainingAll("SESSION_EXPIRED", "lost commands");
     assertThat(session.isEnded()).isTrue();
     assertThat(hosts.propose(1, ONE)).isEqualTo(2);
+  }
+
+  @Test
+  void isKeptAliveThroughAMove() {
+    hosts.await(
+        hosts
+            .on(1)
+            .client(SHARD)
+            .changeLimits(SessionLimits.DEFAULT.withTimeToLive(Duration.ofSeconds(6))));
+    hosts.await(session.keepAlive().propose(ONE));
+    host = 2;
+    hosts.await(hosts.on(2).move(SHARD, 1, 4));
+    var idle = hosts.await(hosts.on(2).client(SHARD).openSession());
+    hosts.run(20_000);
+    assertThat(hosts.failureOf(idle.propose(ONE))).hasMessageContaining("SESSION_EXPIRED");
+    assertThat(hosts.await(session.propose(ONE)).value()).isEqualTo(2);
   }
 }

@@ -108,10 +108,11 @@ class TypedExamplesTest {
     }
     start();
     TypedClient<Long, Long> client = TypedClient.of(Codec.LONG, nodes.get(0));
-    OrderedSession<Long, Applied<Long>> session = client.openOrderedSession().get();
+    OrderedSession<Long, Applied<Long>> session = client.openOrderedSession().get().keepAlive();
     CompletableFuture<Applied<Long>> first = session.propose(1L);
     CompletableFuture<Applied<Long>> second = session.propose(2L); // applied after the first
-    session.close().get(); // waits for both
+    session.flush().get(); // waits for both, and fails if the session has failed
+    session.close().get();
 
     assertThat(List.of(first, second))
         .map(call -> call.getNow(null).value())

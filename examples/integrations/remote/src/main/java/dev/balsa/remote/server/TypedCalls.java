@@ -111,7 +111,11 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
       case CLOSE_SESSION ->
           stuck
               .addCommand(node, client(node, output).closeSession(request.getCloseSession()))
-              .thenApply(none -> () -> from(node));
+              .thenApply(
+                  none -> {
+                    output.put(Codec.LONG.encode(limitsOf(node).timeToLive().toMillis()));
+                    return () -> from(node);
+                  });
       case WATCH, CANCEL_WATCH -> throw new IllegalStateException("ServerWatches runs these");
       case OPERATION_NOT_SET ->
           throw new RequestRefusedException(
@@ -128,11 +132,15 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
       RaftNode<Applied<R>> node, Request request, Output output) {
     requireSameRecords(protocol.commands(), request.getCommandRecords());
     requireSameRecords(protocol.results(), request.getResultRecords());
-    int window = SessionLimits.of(node).orElse(SessionLimits.DEFAULT).maxUnacknowledged();
+    int window = limitsOf(node).maxUnacknowledged();
     return client(node, output)
         .openOrderedSession()
         .thenApply(
             session -> () -> from(node).setSession(session.id()).setMaxUnacknowledged(window));
+  }
+
+  private static SessionLimits limitsOf(RaftNode<?> node) {
+    return SessionLimits.of(node).orElse(SessionLimits.DEFAULT);
   }
 
   private TypedClient<C, R> client(RaftNode<Applied<R>> node, Output output) {
