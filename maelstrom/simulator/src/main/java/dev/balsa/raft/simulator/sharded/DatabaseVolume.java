@@ -46,10 +46,10 @@ final class DatabaseVolume {
   /** From now on, a restore may set this shard's database aside. */
   void beginRestore(long shard) {
     int number = 1;
-    while (Files.exists(path.resolve("lost-" + number + "-group-" + shard))) {
+    while (Files.exists(path.resolve("lost-replaced-" + number + "-group-" + shard))) {
       number++;
     }
-    nextSetAside.put(shard, path.resolve("lost-" + number + "-group-" + shard));
+    nextSetAside.put(shard, path.resolve("lost-replaced-" + number + "-group-" + shard));
   }
 
   /** What its database has made durable. That goes with the files if a restore sets them aside. */

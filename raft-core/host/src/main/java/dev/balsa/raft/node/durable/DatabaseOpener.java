@@ -63,7 +63,7 @@ final class DatabaseOpener {
 
   /** See {@link DurableMachine#open}. */
   void open(long lastIndex) throws IOException {
-    maybeBringBack();
+    maybeBringBack(lastIndex);
     maybeSetAside(lastIndex);
     binding.checkDirectory(context.storage.formerClusterIds());
     state.onOwned();
@@ -106,12 +106,17 @@ final class DatabaseOpener {
   }
 
   /** A log that was only missing, on a volume that was not mounted, gets its database back. */
-  private void maybeBringBack() throws IOException {
+  private void maybeBringBack(long lastIndex) throws IOException {
     boolean isDisplaced =
         !isImport
             && (!MachineDirectory.exists(context, health.id()) || binding.isOfFormerIncarnation());
     Path own = isDisplaced ? files.findSetAside(binding.identity()) : null;
-    if (own != null) {
+    if (own != null && MachineDirectory.exists(context, health.id())) {
+      files.setAside();
+    }
+    // An empty log has no database. This one is from before the replica was deleted here, and its
+    // indexes may be those of another history.
+    if (own != null && lastIndex > 0) {
       files.bringBack(own);
       LOG.warn(
           "group {}: the log has returned, so its database {} is used again", health.id(), own);

@@ -17,6 +17,7 @@ import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -128,8 +129,17 @@ public final class MachineDirectory {
 
   /** Renames the directory, durably; returns its new path. */
   Path setAside() throws IOException {
+    return setAside("lost-");
+  }
+
+  /** The same for a database that its own log gives up, which {@link #findSetAside} never finds. */
+  Path setAsideAsReplaced() throws IOException {
+    return setAside("lost-replaced-");
+  }
+
+  private Path setAside(String prefix) throws IOException {
     for (int number = 1; ; number++) {
-      Path target = path.resolveSibling("lost-" + number + "-" + path.getFileName());
+      Path target = path.resolveSibling(prefix + number + "-" + path.getFileName());
       if (!Files.exists(target)) {
         FileTrees.rename(path, target);
         return target;
@@ -137,23 +147,24 @@ public final class MachineDirectory {
     }
   }
 
-  /** The directory that was set aside with this identity; null if there is none. */
+  /**
+   * The last directory that was set aside with this identity; null if there is none. There can be
+   * several, because earlier releases gave such names to replaced databases too.
+   */
   @Nullable Path findSetAside(String identity) throws IOException {
-    Pattern name = Pattern.compile("lost-\\d+-" + path.getFileName());
+    Pattern pattern = Pattern.compile("lost-(\\d{1,9})-" + path.getFileName());
+    TreeMap<Integer, Path> found = new TreeMap<>();
     for (Path entry : FileTrees.list(FileTrees.parent(path))) {
-      if (name.matcher(String.valueOf(entry.getFileName())).matches()
-          && identity.equals(identityIn(entry))) {
-        return entry;
+      Matcher name = pattern.matcher(String.valueOf(entry.getFileName()));
+      if (name.matches() && identity.equals(identityIn(entry))) {
+        found.put(Integer.valueOf(name.group(1)), entry);
       }
     }
-    return null;
+    return found.isEmpty() ? null : found.get(found.lastKey());
   }
 
-  /** Gives a directory that was set aside its place back, and sets aside what is there. */
+  /** Gives a directory that was set aside its place back, which must be free. */
   void bringBack(Path setAside) throws IOException {
-    if (Files.exists(path)) {
-      setAside();
-    }
     FileTrees.rename(setAside, path);
   }
 

@@ -57,13 +57,18 @@ public final class RestoredFiles implements FileSink {
       for (long index : files.indexes(MachineDirectory.Stage.STAGING)) {
         FileTrees.delete(files.of(MachineDirectory.Stage.STAGING, index));
       }
+      MachineBinding binding = new MachineBinding(log.identity(), group, files, false);
       if (files.hasBeenOpened()) {
         // Even if it is corrupt or old, it may be the only copy of later writes.
-        files.setAside();
+        if (binding.isOfFormerIncarnation()) {
+          files.setAside(); // Its log may return.
+        } else {
+          files.setAsideAsReplaced();
+        }
       }
       files.deleteReceivedUpTo(Long.MAX_VALUE);
       FileTrees.create(staging(files));
-      files.writeIdentity(new MachineBinding(log.identity(), group, files, false).identity());
+      files.writeIdentity(binding.identity());
     }
   }
 
