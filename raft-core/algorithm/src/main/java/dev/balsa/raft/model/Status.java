@@ -22,8 +22,9 @@ import java.util.List;
  * @param membership the configuration in force
  * @param progress a leader's view of each other member, ascending by id; empty otherwise
  * @param snapshotFailures how many snapshots, or checkpoints for a follower, this member has failed
- *     to write or fetch in a row; 0 after one succeeds. While snapshots fail the log is not
- *     compacted. Always 0 in the status of a {@code RawNode}, which writes no snapshots
+ *     to write or fetch in a row; 0 after one succeeds, or when none is needed any more. While
+ *     snapshots fail the log is not compacted. Always 0 in the status of a {@code RawNode}, which
+ *     writes no snapshots
  * @param foundingConflict empty, unless this member has recently met another {@link Founding} of
  *     its group: then one line for the operator, with the remedy. Always empty in the status of a
  *     {@code RawNode}

@@ -41,7 +41,7 @@ public final class SnapshotSupply implements GroupPart {
   private final GroupHandle group;
   private final long electionTicks;
 
-  /** For the status: since the last success. */
+  /** For the status: since the last success, while the last failure is recent. */
   private int failures;
 
   /** In this leadership. A checkpoint that was made may still be unreadable, so none resets it. */
@@ -119,13 +119,22 @@ public final class SnapshotSupply implements GroupPart {
 
   @Override
   public long dueTick() {
-    return Math.min(checkpoint.dueAt, snapshot.dueAt);
+    return Math.min(failuresExpireAt(), Math.min(checkpoint.dueAt, snapshot.dueAt));
+  }
+
+  /** Once no follower asks any more, an idle member has no success that could end the count. */
+  private long failuresExpireAt() {
+    boolean isAttempting = checkpoint.isRunning() || snapshot.isRunning();
+    return failures == 0 || isAttempting ? NEVER : failedAt + RECENT_TIMEOUTS * electionTicks + 1;
   }
 
   @Override
   public void onTick(long now) {
     checkpoint.check(now);
     snapshot.check(now);
+    if (now >= failuresExpireAt()) {
+      failures = 0;
+    }
   }
 
   /** The time limit of work that cannot be interrupted. */
@@ -151,6 +160,10 @@ public final class SnapshotSupply implements GroupPart {
     public void end() {
       dueAt = NEVER;
       isOverdue = false;
+    }
+
+    private boolean isRunning() {
+      return dueAt != NEVER || isOverdue;
     }
 
     public boolean isOverdue() {

@@ -269,6 +269,9 @@ public final class GroupSnapshots implements GroupPart {
 
   /** On a full disk the next one is due at once, for it lets go of the log. */
   public void onStorageFull(boolean full) {
+    if (isFull && !full && !schedule.isAutomatic()) {
+      failures = 0; // No retry will show that their cause is gone.
+    }
     isFull = full;
     trimmer.setFull(full);
     schedule.onStorageFull(full);
@@ -370,6 +373,11 @@ public final class GroupSnapshots implements GroupPart {
     }
     Refusal refusal = new Refusal(Refusal.Reason.RESTORING, core.status().leader());
     endAwaiting(ask -> ask.refuse(refusal));
+    if (failures > 0 && retryAt == Long.MAX_VALUE) {
+      // In an idle group nothing else would repeat the retry once the database has reopened.
+      retryAt = group.ticks() + context.options.electionTicks();
+      group.touch();
+    }
     return true;
   }
 
@@ -379,7 +387,12 @@ public final class GroupSnapshots implements GroupPart {
       return;
     }
     long latest = core.status().snapshotIndex();
-    if (maybeRefuse() || (index <= latest && !mayTakeAgain(index))) {
+    boolean isRefused = maybeRefuse();
+    if (isRefused || (index <= latest && !mayTakeAgain(index))) {
+      if (!isRefused && failures > 0 && !isUnusable()) {
+        clearFailures(); // The last snapshot covers the whole state.
+        group.touch();
+      }
       context.snapshotsOf(group.id()).add(Task.of(view::release));
       isTaking = false;
       trimmer.trim();

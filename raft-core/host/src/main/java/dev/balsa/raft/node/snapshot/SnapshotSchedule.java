@@ -78,6 +78,9 @@ final class SnapshotSchedule {
   /** One is being taken, or one has failed and its retry is not due yet. */
   private boolean isSuspended;
 
+  /** Apart from {@link #urgent}, whose reason can pass before the store is free. */
+  private boolean isRetryDue;
+
   private boolean isSpaceLow;
 
   /** The size of the applied entries that no snapshot covers. */
@@ -131,6 +134,7 @@ final class SnapshotSchedule {
   /** One is being taken. */
   void onBegun() {
     urgent = null;
+    isRetryDue = false;
     isSuspended = true;
     account();
   }
@@ -139,6 +143,7 @@ final class SnapshotSchedule {
   void onLatest(long index) {
     latest = index;
     urgent = null;
+    isRetryDue = false;
     isSuspended = false;
     dueAfter(index);
     account();
@@ -152,7 +157,7 @@ final class SnapshotSchedule {
   /** The pause after a failure is over. */
   void retry() {
     isSuspended = false;
-    urgent = Reason.RETRY;
+    isRetryDue = true;
   }
 
   private void dueAfter(long index) {
@@ -223,7 +228,13 @@ final class SnapshotSchedule {
 
   /** Why a snapshot is due now; null if none is. */
   Reason due() {
-    if (!isAutomatic() || applied <= latest || applied < replayEnd) {
+    if (!isAutomatic() || applied < replayEnd) {
+      return null;
+    }
+    if (isRetryDue && !isSuspended) {
+      return Reason.RETRY; // Also with nothing new: only a success ends the reported failure.
+    }
+    if (applied <= latest) {
       return null;
     }
     if (applied >= dueAt && isWorth(LOG_SHARE_BY_ENTRIES)) {
