@@ -41,7 +41,7 @@ record ReplicaRules(ServiceRules service, GroupView group) {
     }
   }
 
-  /** Without shards, a member keeps its old founding until it has the recovered state. */
+  /** A member keeps its old founding until it has the recovered state. */
   void findSupersededMembers() {
     for (ReplicaReport each : group.all) {
       List<Long> host = List.of(each.host());

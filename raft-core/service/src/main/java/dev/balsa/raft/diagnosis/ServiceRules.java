@@ -151,8 +151,10 @@ final class ServiceRules {
     group.report(ProblemKind.SESSION_TABLE_FULL, Action.SET_SESSION_LIMITS);
     new OutageRules(this, group)
         .findOutageOrElection(List.copyOf(found.subList(first, found.size())));
-    if (group.hasLeader() && shard == null && group.id != Shards.CATALOG_GROUP) {
+    if (group.hasLeader()) {
       replicas.findSupersededMembers();
+    }
+    if (group.hasLeader() && shard == null && group.id != Shards.CATALOG_GROUP) {
       placement.findUnpromotedLearners();
     } else if (group.hasLeader() && hasCatalogLeader) {
       placement.findTooFewReplicas();

@@ -303,4 +303,27 @@ class ContainedFaultsTest {
     assertHealthy(4);
     assertThat(hosts.await(hosts.on(2).list())).hasSize(source == 4 ? 3 : 2);
   }
+
+  @Test
+  void aReplicaWhoseEntriesDifferUnderTheSameIdsFollowsTheRecoveredCatalog() {
+    hosts.begin();
+    hosts.await(hosts.on(1).setCatalogVoters(Set.of(1L)));
+    hosts.backUp(1, 2, 3);
+    hosts.restart(1);
+    hosts.run(4_000);
+    create(SINGLE, 1L);
+    // The restored voter leads the same term again, and writes other entries in it.
+    hosts.restore();
+    Hosts.FIRST.forEach(hosts::start);
+    hosts.run(4_000);
+    create(9, 1L);
+    hosts.startAll();
+    assertThat(hosts.running.get(4L).repairs()).singleElement().asString().contains("differs");
+
+    hosts.await(
+        hosts.on(1).recover(hosts.await(hosts.on(1).planRecovery(Shards.CATALOG_GROUP, 1))));
+
+    assertHealthy(4);
+    assertThat(hosts.await(hosts.on(4).list())).map(ShardInfo::id).containsExactly(Hosts.SHARD, 9L);
+  }
 }

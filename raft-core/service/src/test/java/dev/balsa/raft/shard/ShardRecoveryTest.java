@@ -3,6 +3,10 @@ package dev.balsa.raft.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.diagnosis.Diagnosis;
+import dev.balsa.raft.diagnosis.HostReport;
+import dev.balsa.raft.diagnosis.Problem;
+import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RecoveryPlan;
@@ -274,5 +278,34 @@ class ShardRecoveryTest {
     assertThat(hosts.await(hosts.on(2).unexpectedReplicas()))
         .map(UnexpectedReplica::host)
         .containsExactly(1L);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {CATALOG, Hosts.SHARD})
+  void aMemberThatLacksTheRecoveredStateIsNamed(long group) {
+    hosts.await(hosts.on(1).resize(Hosts.SHARD, Set.of(1L, 2L, 3L, 4L)));
+    if (group != CATALOG) {
+      hosts.await(hosts.on(1).setCatalogVoters(Set.of(1L)));
+    }
+    crash(2, 3);
+    RecoveryPlan plan = hosts.await(hosts.on(1).planRecovery(group, 1));
+    hosts.disks.get(4L).snapshots().failCommits(new IOException("No space left on device"));
+    hosts.await(hosts.on(1).recover(plan));
+    hosts.run(4_000);
+    assertThat(repairs())
+        .singleElement()
+        .returns(List.of(group), Problem::groups)
+        .returns(List.of(4L), Problem::hosts);
+
+    hosts.disks.get(4L).snapshots().failCommits(null);
+    hosts.run(20_000);
+    assertThat(repairs()).isEmpty();
+  }
+
+  private List<Problem> repairs() {
+    var reports = hosts.running.keySet().stream().map(id -> HostReport.of(hosts.on(id))).toList();
+    return Diagnosis.of(reports, List.of()).problems().stream()
+        .filter(problem -> problem.kind() == ProblemKind.REPAIRING)
+        .toList();
   }
 }

@@ -97,6 +97,12 @@ public final class LogTailCheck implements GroupPart {
     if (!isPending || !isFromLeader(message)) {
       return false;
     }
+    if (!core.successor().isNone() && core.successor().equals(message.route().founding())) {
+      // A recovery has ended this log. Its leader sends a snapshot, and answers no question from
+      // the old founding, so a replica that has found a conflict would hold its messages forever.
+      finish();
+      return false;
+    }
     if (request == null) {
       request = context.nextPollId();
       holdUntil = group.ticks() + (long) HOLD_TIMEOUTS * context.options.electionTicks();
