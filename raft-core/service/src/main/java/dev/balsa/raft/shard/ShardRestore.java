@@ -2,6 +2,7 @@
 package dev.balsa.raft.shard;
 
 import dev.balsa.raft.backup.Backup;
+import dev.balsa.raft.backup.BackupException;
 import dev.balsa.raft.backup.BackupPart;
 import dev.balsa.raft.backup.RestoreOptions;
 import dev.balsa.raft.model.Founding;
@@ -39,43 +40,74 @@ record ShardRestore(
     return calls.withInventory(
         "restoring a shard",
         task -> {
-          Placement shard = cluster.catalog().known(id);
-          Inventory inventory = cluster.catalog().inventory(id);
-          Configuration recorded = inventory.configuration();
-          BackupPart part = suitablePart(id, backup);
-          requireOwn(part, recorded.founding(), options);
-          Founding founding = successor(id, recorded, Math.max(part.index(), options.floorIndex()));
-          Runnable copy =
-              () ->
-                  task.then(
-                      reconciler.whileStopped(id, () -> copy(id, backup, founding)),
-                      done -> awaitServing(task, id, founding));
-          if (shard.phase() == Phase.DELETED
-              || cluster.catalog().restorerOf(id) != 0
-              || (options.isReplacing() && !cluster.isLost(id))) {
-            requireReplaceable(id, shard, stoppedHosts, founding);
-            Change replace =
-                new Change.Replace(
-                    id,
-                    shard.operation(),
-                    recorded,
-                    founding,
-                    nextHosts(id, wantedHosts(shard, recorded)),
-                    cluster.self());
-            calls.propose(task, replace, none -> awaitStopped(task, id, founding, copy));
+          if (replacesAfterInterruption(id, options)) {
+            task.then(
+                storedFounding(id),
+                stored -> begin(task, id, backup, stoppedHosts, options, stored));
           } else {
-            requireLost(id, shard, stoppedHosts);
-            Change restore =
-                new Change.Restore(
-                    id,
-                    shard.operation(),
-                    recorded,
-                    inventory.empty(),
-                    founding,
-                    nextHosts(id, shard.replicas()));
-            calls.propose(task, restore, none -> copy.run());
+            begin(task, id, backup, stoppedHosts, options, Founding.NONE);
           }
         });
+  }
+
+  /** Whether an earlier attempt is unfinished, and the operator has given up the replicas' data. */
+  private boolean replacesAfterInterruption(long id, RestoreOptions options) {
+    return cluster.catalog().restorerOf(id) != 0
+        || (options.isReplacing() && cluster.catalog().inventory(id).configuration().isAnnounced());
+  }
+
+  /** The founding of this host's replica, which an earlier attempt may have stopped. */
+  private CompletableFuture<Founding> storedFounding(long id) {
+    return cluster
+        .host()
+        .inspect(id, Long.MAX_VALUE)
+        .thenApply(found -> found.map(log -> log.membership().founding()).orElse(Founding.NONE))
+        .exceptionally(unreadable -> runningFounding(id));
+  }
+
+  private void begin(
+      Dispatcher.Task<ShardInfo> task,
+      long id,
+      Backup backup,
+      Set<Long> stoppedHosts,
+      RestoreOptions options,
+      Founding stored) {
+    Placement shard = cluster.catalog().known(id);
+    Inventory inventory = cluster.catalog().inventory(id);
+    Configuration recorded = inventory.configuration();
+    BackupPart part = suitablePart(id, backup);
+    requireOwn(part, recorded.founding(), options);
+    Founding founding = successor(recorded, stored, Math.max(part.index(), options.floorIndex()));
+    Runnable copy =
+        () ->
+            task.then(
+                reconciler.whileStopped(id, () -> copy(id, backup, founding)),
+                done -> awaitServing(task, id, founding));
+    if (shard.phase() == Phase.DELETED
+        || cluster.catalog().restorerOf(id) != 0
+        || (options.isReplacing() && !cluster.isLost(id))) {
+      requireReplaceable(id, shard, stoppedHosts, founding);
+      Change replace =
+          new Change.Replace(
+              id,
+              shard.operation(),
+              recorded,
+              founding,
+              nextHosts(id, wantedHosts(shard, recorded)),
+              cluster.self());
+      calls.propose(task, replace, none -> awaitStopped(task, id, founding, copy));
+    } else {
+      requireLost(id, shard, stoppedHosts);
+      Change restore =
+          new Change.Restore(
+              id,
+              shard.operation(),
+              recorded,
+              inventory.empty(),
+              founding,
+              nextHosts(id, shard.replicas()));
+      calls.propose(task, restore, none -> copy.run());
+    }
   }
 
   /** Refuses the data of another service, or of an earlier shard with this id. */
@@ -267,15 +299,14 @@ record ShardRestore(
     return hosts.isEmpty() ? List.of(cluster.self()) : hosts;
   }
 
-  private Founding successor(long id, Configuration recorded, long floor) {
+  private Founding successor(Configuration recorded, Founding stored, long floor) {
     long seed = cluster.host().self().incarnation() ^ cluster.node().clock().nanoTime();
     // The catalog has no founding for a shard that was lost before its leader could report one.
     Founding old = recorded.founding().isNone() ? new Founding(seed | 1, 1) : recorded.founding();
     // A shard that a restored cluster's backup left out has never reached that cluster's indexes.
     long highest = Math.max(recorded.id().index(), cluster.members().founding().index());
     // After several unfinished attempts, the recorded founding no longer names the replicas' one.
-    Founding replaced = cluster.catalog().restorerOf(id) != 0 ? runningFounding(id) : old;
-    return old.successor(Math.max(floor, highest), seed, replaced);
+    return old.successor(Math.max(floor, highest), seed, stored);
   }
 
   private CompletableFuture<?> copy(long id, Backup backup, Founding founding) {
@@ -285,8 +316,13 @@ record ShardRestore(
         .restoreGroup(id, backup, founding)
         .exceptionally(
             failure -> {
+              boolean isOccupied =
+                  failure instanceof BackupException refusal
+                      && refusal.reason() == BackupException.Reason.TARGET_NOT_EMPTY;
+              String how = isOccupied ? " with --replace or RestoreOptions.replacing" : "";
               throw new OutcomeUnknownException(
-                  "shard %s stays lost until its restore is repeated: %s".formatted(id, failure));
+                  "shard %s stays lost until its restore is repeated%s: %s"
+                      .formatted(id, how, failure));
             });
   }
 

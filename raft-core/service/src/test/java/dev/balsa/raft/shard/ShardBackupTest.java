@@ -677,4 +677,69 @@ class ShardBackupTest {
       index = hosts.node(1).status().last().index();
     }
   }
+
+  private void failRestores(Backup backup, RestoreOptions how, long... onHosts) {
+    for (long host : onHosts) {
+      hosts.disks.get(host).snapshots().failCommits(new IOException("No space left on device"));
+      assertThat(hosts.failureOf(hosts.on(host).restore(8, backup, Set.of(), how)))
+          .hasMessageContaining("stays lost until its restore is repeated");
+      hosts.disks.get(host).snapshots().failCommits(null);
+      hosts.run(1_000);
+    }
+  }
+
+  private Backup restoreOnceAndWrite() throws IOException {
+    Backup backup = backUpAndWrite();
+    hosts.await(hosts.on(3).restore(8, backup, Set.of(), REPLACING));
+    hosts.run(5_000);
+    add(3, 8, 7);
+    return backup;
+  }
+
+  @Test
+  void replacementThatHasFailedOnEachHostInTurnCanBeRepeated() throws IOException {
+    Backup backup = restoreOnceAndWrite();
+    failRestores(backup, REPLACING, 3, 4, 3, 4);
+
+    hosts.await(hosts.on(3).restore(8, backup, Set.of()));
+
+    assertRestoredOnBoth();
+    assertThat(hosts.await(hosts.on(1).unexpectedReplicas())).isEmpty();
+  }
+
+  private Backup remountAfterManyFailedRestores() throws IOException {
+    Backup backup = restoreOnceAndWrite();
+    MemoryLogEngine volume = hosts.disks.get(3L);
+    loseBothDisks();
+    failRestores(backup, options, 4, 4, 4);
+    hosts.crash(3);
+    hosts.disks.put(3L, volume.reopen());
+    hosts.startAll();
+    return backup;
+  }
+
+  @Test
+  void aCopyThatTheLastRestoreDoesNotSupersedeIsNamedAndCanBeDiscarded() throws IOException {
+    Backup backup = remountAfterManyFailedRestores();
+    hosts.await(hosts.on(4).restore(8, backup, Set.of()));
+    hosts.run(10_000);
+
+    assertThat(problems())
+        .map(problem -> problem.next().text())
+        .contains("balsa-admin discard 8 --host 3");
+    hosts.await(hosts.on(1).discardReplica(8, 3));
+
+    assertRestoredOnBoth();
+  }
+
+  @Test
+  void dataThatReturnsAfterManyFailedRestoresIsReplacedOnlyOnRequest() throws IOException {
+    Backup backup = remountAfterManyFailedRestores();
+
+    assertThat(hosts.failureOf(hosts.on(3).restore(8, backup, Set.of())))
+        .hasMessageContaining("is repeated with --replace");
+    hosts.await(hosts.on(3).restore(8, backup, Set.of(), REPLACING));
+
+    assertRestoredOnBoth();
+  }
 }
