@@ -95,7 +95,7 @@ public final class Groups {
     isRestored = true;
   }
 
-  boolean allowsRecoveries() {
+  public boolean allowsRecoveries() {
     return allowsRecoveries;
   }
 

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +49,7 @@ public final class Watch {
 
   private Groups.@Nullable Life life;
   private @Nullable Checkers checkers;
+  private BooleanSupplier isFenced = () -> false;
 
   public Watch(long group, Groups groups, Storage storage) {
     this.group = group;
@@ -62,6 +64,11 @@ public final class Watch {
     this.storage = null;
     this.observed = observed;
     this.checkers = checkers;
+  }
+
+  /** A fence comes from the host, so the core's trace does not show it. */
+  public void setFenced(BooleanSupplier condition) {
+    isFenced = condition;
   }
 
   public long group() {
@@ -102,7 +109,9 @@ public final class Watch {
   private void follow(Groups all, TraceEvent event) {
     if (event instanceof TraceEvent.Received received) {
       // A repaired or readmitted member stays silent until it knows what its predecessor promised.
-      observed().setMayAbstain(view.lastIndex() == 0 || all.hasHadAnother(group, observed().id()));
+      boolean hasLostState = view.lastIndex() == 0 || all.hasHadAnother(group, observed().id());
+      // A fenced replica's vote could keep its founding alive beside the successor.
+      observed().setMayAbstain(hasLostState || (view.leader() == 0 && isFenced.getAsBoolean()));
       if (received.message().route().founding().supersedes(view.membership().founding())) {
         leaveFounding();
       }

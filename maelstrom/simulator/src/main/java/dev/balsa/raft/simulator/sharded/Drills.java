@@ -45,6 +45,9 @@ public final class Drills {
   /** The groups that may need the operator. */
   final Set<Long> touched = new TreeSet<>();
 
+  /** The shards that were created after some of the restored snapshots had been taken. */
+  final Set<Long> newerThanSnapshots = new TreeSet<>();
+
   Runnable afterRecovery = () -> {};
 
   final Backups backups;
@@ -168,6 +171,8 @@ public final class Drills {
     Map<Long, Long> before = lastIndexes(Math::min);
     snapshots.subList(0, earlier).forEach(Runnable::run);
     changeSomething();
+    newerThanSnapshots.addAll(world.operator.live);
+    newerThanSnapshots.removeAll(indexes.keySet());
     world.passMillis(random.logUniform(50, 3_000));
     snapshots.subList(earlier, snapshots.size()).forEach(Runnable::run);
     // The library's own entries count too: nothing shows that a lost one was only a session tick.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.sharded;
 
+import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.shard.ShardException;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.shard.UnexpectedReplica;
@@ -30,6 +31,9 @@ final class PlacementWorkload {
 
   /** Off while a drill may need an unexpected replica. */
   boolean discardsCopies = true;
+
+  /** The shards that the catalog did not list when they were to be deleted. */
+  private final Set<Long> notFound = new TreeSet<>();
 
   private final Deployment<?> world;
   private final AdminClient admin;
@@ -215,8 +219,23 @@ final class PlacementWorkload {
           if (failure.isEmpty() && !world.placements.doomed.contains(id)) {
             world.count(ShardEvent.CREATE, 0);
             live.add(id);
+          } else if (failure.filter(PlacementWorkload::mayHaveEffect).isPresent()) {
+            deleteIfCreatedLate(id);
           }
         });
+  }
+
+  private static boolean mayHaveEffect(Throwable failure) {
+    return !(failure instanceof RaftException known) || known.mayHaveEffect();
+  }
+
+  /** A create with an unknown outcome can take effect after {@link #deleteIfCreated} has looked. */
+  private void deleteIfCreatedLate(long id) {
+    if (notFound.contains(id) && !world.placements.of(id).members().isEmpty()) {
+      delete(id, () -> {});
+    } else {
+      world.after(1_000, () -> deleteIfCreatedLate(id));
+    }
   }
 
   private void deleteIfCreated(long id) {
@@ -233,10 +252,13 @@ final class PlacementWorkload {
             shards
                 .list()
                 .thenCompose(
-                    all ->
-                        all.stream().anyMatch(shard -> shard.id() == id)
-                            ? shards.delete(id).thenApply(deleted -> true)
-                            : CompletableFuture.completedFuture(false)),
+                    all -> {
+                      if (all.stream().anyMatch(shard -> shard.id() == id)) {
+                        return shards.delete(id).thenApply(deleted -> true);
+                      }
+                      notFound.add(id);
+                      return CompletableFuture.completedFuture(false);
+                    }),
         () -> {});
   }
 

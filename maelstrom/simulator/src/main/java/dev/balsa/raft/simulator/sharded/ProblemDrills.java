@@ -379,14 +379,16 @@ public final class ProblemDrills {
     expectUnderLoad(ProblemKind.APPLY_STALLED);
   }
 
-  /** A move's target stops, or a host is drained although a shard is on all hosts. */
+  /** A move's target stops. Before that, a drain that could never finish may be refused. */
   public void blockMove() {
-    if (random.oneIn(3)) {
-      operator.createAndUse(operator.anyHosts(Deployment.HOSTS));
-      world.admin.once("drain", shards -> shards.drain(victim.id()), failure -> {});
-    } else {
-      stopMoveTarget();
+    if (random.oneIn(3) && operator.createAndUse(operator.anyHosts(Deployment.HOSTS)) != 0) {
+      operator.require(
+          Property.RECOVERABILITY,
+          operator.call("drain", shards -> shards.drain(victim.id()))
+              == DrillOperator.Outcome.REFUSED,
+          "a drain is not refused, although a shard is on all hosts");
     }
+    stopMoveTarget();
     advice.expect(ProblemKind.MOVE_STUCK);
   }
 

@@ -51,6 +51,12 @@ record Remedies(Deployment<?> world, DrillOperator operator, Advice advice) {
     operator.require(
         Property.RECOVERABILITY, allFollowCatalog(), "the catalog does not serve on all hosts");
     operator.eventually(Property.INVENTORY, this::inventory);
+    for (Long shard : drill.newerThanSnapshots) {
+      // Neither a replica nor the catalog's row was in any snapshot that is still in use.
+      if (!withData.contains(shard) && operator.info(shard).isEmpty()) {
+        world.operator.live.remove(shard);
+      }
+    }
     withData.addAll(world.operator.live);
     operator.eventually(
         Property.RECOVERABILITY,

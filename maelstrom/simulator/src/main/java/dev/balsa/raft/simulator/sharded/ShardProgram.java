@@ -107,6 +107,7 @@ final class ShardProgram<C, R, M extends TypedMachine<C, R>> extends Program {
   @Override
   protected void onTrace(Watch watch, TraceEvent event) {
     if (event instanceof TraceEvent.Started started) {
+      watch.setFenced(() -> isFenced(watch.group()));
       world.deletions(watch.group()).forget(id());
       world.checker(watch.group()).onReached(started.snapshot().index());
       world.checker(watch.group()).time.onConfigured(started.membership());
@@ -116,6 +117,15 @@ final class ShardProgram<C, R, M extends TypedMachine<C, R>> extends Program {
         onRecovering(watch, now.membership().founding());
       }
     }
+  }
+
+  /** Only a recovery, a restore or a deletion justifies a fence. */
+  private boolean isFenced(long group) {
+    return (world.groups().allowsRecoveries() || world.placements.doomed.contains(group))
+        && host()
+            .find(group)
+            .filter(node -> node.status().foundingConflict().contains("this replica is superseded"))
+            .isPresent();
   }
 
   private void onRecovering(Watch watch, Founding next) {

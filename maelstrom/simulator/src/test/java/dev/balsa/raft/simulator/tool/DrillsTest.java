@@ -40,7 +40,7 @@ class DrillsTest {
             Arrays.stream(ProblemKind.values()).map(kind -> "problem-" + kind).toList());
     for (int i = 0; i < drills.size(); i++) {
       // The later drills get even seeds, which have databases.
-      long seed = drills.get(i).equals(FaultKind.LOST_QUORUM) ? 6 : i < 11 ? i + 1L : 2;
+      long seed = i < 11 ? i + 1L : 2;
       SeedResult result = run(drills.get(i), seed);
       undrilled.removeAll(result.marks());
       assertThat(result.marks()).contains("resize");
@@ -63,7 +63,7 @@ class DrillsTest {
   @Test
   @Tag("extended")
   void aSecondTroubleDuringTheRemedyLosesNothingUnnamed() {
-    for (long seed = 3; seed <= 20; seed++) {
+    for (long seed = 1; seed <= 20; seed++) {
       assertThat(run(FaultKind.INTERRUPTED_REMEDY, seed).marks()).contains("problem-no-quorum");
     }
   }
