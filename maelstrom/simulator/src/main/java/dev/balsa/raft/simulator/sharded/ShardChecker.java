@@ -186,6 +186,11 @@ final class ShardChecker<S, I, R> {
     latestMillis = log.isEmpty() ? 0 : log.lastEntry().getValue().first().millis();
   }
 
+  /** Whether a recovery or a restore has given up this index, so that its entry is forgotten. */
+  boolean isAbandoned(long index) {
+    return Founding.generationOf(index) < generation && index > forkIndex;
+  }
+
   /** Whether the replica may be in a history that the shard has left. */
   private boolean isOutdated(Position at) {
     long own = Founding.generationOf(at.index());

@@ -27,6 +27,9 @@ final class ShardObserver<R, M extends TypedMachine<?, R>> extends MachineObserv
   private final ShardProgram<?, R, M> process;
   private final DatabaseVolume volume;
 
+  /** The index of a loaded state whose last commands the checker has forgotten; 0 if none. */
+  private long abandonedIndex;
+
   ShardObserver(ShardProgram<?, R, M> process, long shard, M machine) {
     super(
         process.server,
@@ -45,6 +48,11 @@ final class ShardObserver<R, M extends TypedMachine<?, R>> extends MachineObserv
   /** The last entry that the state includes. */
   long applied() {
     return observed.lastApplied();
+  }
+
+  /** The same in the replica's own history, even if the shard has left that. */
+  long appliedInOwnHistory() {
+    return Math.max(applied(), abandonedIndex);
   }
 
   ShardChecker.Position position() {
@@ -74,6 +82,9 @@ final class ShardObserver<R, M extends TypedMachine<?, R>> extends MachineObserv
   @Override
   protected long lastCommandUpTo(long index) {
     checker.onReached(index);
+    if (checker.isAbandoned(index)) {
+      abandonedIndex = index;
+    }
     return checker.lastEntryUpTo(index);
   }
 

@@ -186,7 +186,7 @@ final class ShardProgram<C, R, M extends TypedMachine<C, R>> extends Program {
   @Override
   protected long lastApplied(long group) {
     ShardObserver<R, M> machine = machines.get(group);
-    return machine == null ? super.lastApplied(group) : machine.applied();
+    return machine == null ? super.lastApplied(group) : machine.appliedInOwnHistory();
   }
 
   @Override
