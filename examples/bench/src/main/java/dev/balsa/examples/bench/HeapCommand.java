@@ -38,7 +38,7 @@ final class HeapCommand implements Callable<Integer> {
       names = "--runs",
       defaultValue = "5",
       paramLabel = "COUNT",
-      description = "Snapshots and checks at each size. Default: ${DEFAULT-VALUE}.")
+      description = "Rounds under load at each size; may be 0. Default: ${DEFAULT-VALUE}.")
   private int runs;
 
   @Mixin private SizeReport report;
@@ -47,7 +47,7 @@ final class HeapCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     sizes.forEach(size -> SizeReport.requireRange(spec, "--entries", size, 1, 20_000_000));
-    SizeReport.requireRange(spec, "--runs", runs, 1, 100);
+    SizeReport.requireRange(spec, "--runs", runs, 0, 100);
     report.run(spec, sizes, this::measure);
     return 0;
   }

@@ -139,9 +139,9 @@ class HeapViewsTest {
   @Test
   void aSnapshotForACatchUpDoesNotWait() {
     var check = heldCheck();
-    var restored = group.nodes.get(follower).restoreFromLeader();
+    group.await(group.nodes.get(follower).restoreFromLeader());
     group.run(A_WHILE);
-    assertThat(restored).isCompleted();
+    assertThat(group.nodes.get(follower).metrics().snapshotsInstalled.value()).isOne();
     assertEndsEqual(check);
   }
 

@@ -105,10 +105,11 @@ public final class HeapBenchmark {
 
   private void fill(MemberJvm leader, List<MemberJvm> members) throws IOException {
     leader.ask("fill");
+    add("CPU to apply a command, us", leader.ask("renew", RENEWALS) / 1e3 / RENEWALS);
     for (MemberJvm member : members) {
       member.ask("verify");
     }
-    add("size of a backup, MiB", leader.ask("checkAndBackUp") / MEBIBYTE);
+    add("first backup, s", leader.ask("checkAndBackUp") / 1e9);
   }
 
   private void measureStalls(MemberJvm leader) throws IOException {
@@ -130,7 +131,6 @@ public final class HeapBenchmark {
     add("CPU to read the snapshot, ms", leader.ask("read") / 1e6);
     add("CPU of a hand-written writing loop, ms", leader.ask("writeByHand") / 1e6);
     add("CPU of a hand-written reading loop, ms", leader.ask("readByHand") / 1e6);
-    add("CPU to apply a command, us", leader.ask("renew", RENEWALS) / 1e3 / RENEWALS);
   }
 
   private void add(String name, double value) {

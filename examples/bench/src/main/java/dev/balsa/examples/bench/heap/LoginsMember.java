@@ -132,7 +132,7 @@ public final class LoginsMember {
 
   /** Waits until this member has all logins, and returns the time since it began to start. */
   private long verify() throws IOException, InterruptedException {
-    Questions.await("a read", () -> succeeds(node.readIndex()));
+    Questions.await("a read", () -> succeeds(node.readIndex()) && !node.isRestoring());
     int count = logins().size();
     if (count != entries) {
       throw new BenchException("the member has " + count + " of " + entries + " logins");
@@ -148,24 +148,27 @@ public final class LoginsMember {
     return new CodecCosts(logins(), directory.resolve("logins"));
   }
 
-  /** Returns the size of the backup. */
+  /** Returns how long it took. */
   private long backUp() throws IOException {
     Path file = directory.resolve("backup");
     Files.deleteIfExists(file);
+    long begin = System.nanoTime();
     node.backup(BackupWriter.to(file));
-    return Files.size(file);
+    return System.nanoTime() - begin;
   }
 
   private long checkAndBackUp() throws IOException {
     CompletableFuture<StateCheck> check = node.checkState();
-    long bytes = backUp();
+    long nanos = backUp();
     HeapBenchmark.requireEqual(check.join());
-    return bytes;
+    return nanos;
   }
 
   private long catchUp() throws IOException, InterruptedException {
     long before = verify();
+    long installed = node.metrics().snapshotsInstalled.value();
     node.restoreFromLeader().join();
+    Questions.await("the snapshot", () -> node.metrics().snapshotsInstalled.value() > installed);
     return verify() - before;
   }
 
