@@ -93,13 +93,14 @@ public record DayBenchmark(int keys, int rate, List<Event> events, int runs, Dur
       case RESTART -> {
         for (int id : DayCluster.IDS) {
           cluster.stopGracefully(id);
-          cluster.launch(id);
+          clients.runFor(pause.dividedBy(2));
+          cluster.restart(id);
           cluster.awaitCaughtUp();
           clients.runFor(pause);
         }
         yield Double.NaN;
       }
-      case KILL -> failLeader(cluster, clients, cluster::kill, cluster::launch);
+      case KILL -> failLeader(cluster, clients, cluster::kill, cluster::restart);
       case FREEZE ->
           failLeader(
               cluster, clients, id -> cluster.signal(id, "STOP"), id -> cluster.signal(id, "CONT"));

@@ -31,12 +31,17 @@ final class DayCluster implements AutoCloseable {
   /** A member that leads, and since when by the wall clock. */
   record Leader(int id, long sinceMillis) {}
 
+  private record MemberPorts(int peer, int proxy, int client) {
+    static MemberPorts reserve() {
+      int first = Ports.reserve(3);
+      return new MemberPorts(first, first + 1, first + 2);
+    }
+  }
+
   private final Path directory;
   private final Map<Integer, MemberJvm> members = new ConcurrentHashMap<>();
   private final Map<String, Long> pids = new ConcurrentHashMap<>();
-  private final List<String> bindAddresses = new ArrayList<>();
-  private final List<String> clientAddresses = new ArrayList<>();
-  private final List<String> advertised = new ArrayList<>();
+  private final List<MemberPorts> ports = IDS.stream().map(id -> MemberPorts.reserve()).toList();
   private final TcpNetwork network =
       new TcpNetwork(new Latency(0, Latency.Distribution.CONSTANT), new Random(1), () -> pids);
 
@@ -51,14 +56,8 @@ final class DayCluster implements AutoCloseable {
     Runtime.getRuntime().addShutdownHook(killAtExit);
     LoopbackCertificate.create(directory);
     for (int id : IDS) {
-      int port = Ports.reserve(2);
-      bindAddresses.add(address(port));
-      clientAddresses.add(address(port + 1));
-      advertised.add(address(network.represent(name(id), port)));
-      advertised.add(address(port + 1));
-    }
-    for (int id : IDS) {
-      launch(id);
+      spawn(id);
+      openProxy(id);
     }
     awaitCaughtUp();
   }
@@ -66,15 +65,30 @@ final class DayCluster implements AutoCloseable {
   /** A client with the default options. */
   RemoteClient<Counters.Command, Long, Counters.Query, Long> newClient() throws IOException {
     Certificates tls = LoopbackCertificate.load(directory);
-    return RemoteClient.builder(clientAddresses.toArray(String[]::new))
+    String[] addresses = ports.stream().map(each -> address(each.client())).toArray(String[]::new);
+    return RemoteClient.builder(addresses)
         .tls(tls.keyManager(), tls.trustManager())
         .build(Counters.PROTOCOL);
   }
 
-  void launch(int id) throws IOException {
+  void restart(int id) throws IOException {
+    spawn(id);
+    member(id).ask("leader-since"); // any answer shows that it listens
+    openProxy(id);
+  }
+
+  private void openProxy(int id) throws IOException {
+    MemberPorts own = ports.get(id - 1);
+    network.represent(name(id), own.peer(), own.proxy());
+  }
+
+  private void spawn(int id) throws IOException {
     List<String> arguments =
-        new ArrayList<>(List.of(directory.toString(), bindAddresses.get(id - 1)));
-    arguments.addAll(advertised);
+        new ArrayList<>(List.of(directory.toString(), address(ports.get(id - 1).peer())));
+    for (MemberPorts each : ports) {
+      arguments.add(address(each.proxy()));
+      arguments.add(address(each.client()));
+    }
     MemberJvm member = new MemberJvm(DayMember.class, id, directory, List.of("-Xmx1g"), arguments);
     members.put(id, member);
     pids.put(name(id), member.process().pid());
@@ -126,6 +140,8 @@ final class DayCluster implements AutoCloseable {
   }
 
   void kill(int id) {
+    // Without a proxy, the peers would find the port closed.
+    network.refuse(name(id));
     member(id).close();
   }
 

@@ -20,6 +20,7 @@ import java.net.InetSocketAddress;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -47,6 +48,7 @@ public final class TcpNetwork implements Network, AutoCloseable {
   private final RandomGenerator random;
   private final Supplier<Map<String, Long>> processes;
   private final Set<Flow> flows = new HashSet<>(); // of the loop
+  private final Map<String, Channel> listeners = new ConcurrentHashMap<>();
   private final AtomicLong connections = new AtomicLong();
   private final AtomicLong bytes = new AtomicLong();
   private final Journal journal = new Journal();
@@ -79,6 +81,11 @@ public final class TcpNetwork implements Network, AutoCloseable {
    * @return the port by which the others shall know it
    */
   public int represent(String node, int port) throws IOException {
+    return represent(node, port, 0);
+  }
+
+  /** The same on a given port of this network, or on any for 0. */
+  public int represent(String node, int port, int proxyPort) throws IOException {
     ChannelFuture bound =
         new ServerBootstrap()
             .group(loop)
@@ -91,12 +98,18 @@ public final class TcpNetwork implements Network, AutoCloseable {
                     accept(channel, node, port);
                   }
                 })
-            .bind(InetAddress.getLoopbackAddress(), 0)
+            .bind(InetAddress.getLoopbackAddress(), proxyPort)
             .awaitUninterruptibly();
     if (!bound.isSuccess()) {
       throw new IOException("no address for " + node, bound.cause());
     }
+    listeners.put(node, bound.channel());
     return ((InetSocketAddress) bound.channel().localAddress()).getPort();
+  }
+
+  /** Closes a node's address, so that new connections are refused as after the end of a process. */
+  public void refuse(String node) {
+    listeners.remove(node).close().syncUninterruptibly();
   }
 
   private void accept(SocketChannel from, String node, int port) {
