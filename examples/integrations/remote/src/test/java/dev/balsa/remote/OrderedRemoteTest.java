@@ -2,6 +2,7 @@
 package dev.balsa.remote;
 
 import static dev.balsa.raft.waiting.GroupWaits.awaitServed;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -81,7 +82,7 @@ class OrderedRemoteTest extends RemoteFixture {
     assertThat(calls.get(2).get().result()).isEqualTo(3);
     client.openOrderedSession().get().close().get();
     client.close();
-    TestCluster.await(() -> host.node.machineControl().orElseThrow().openSessions() == 0);
+    await(() -> host.node.machineControl().orElseThrow().openSessions() == 0);
     assertRefused(session.propose(1L), "STOPPED");
     assertThat(session.isEnded()).isTrue();
   }
@@ -221,7 +222,7 @@ class OrderedRemoteTest extends RemoteFixture {
     var session = awaitServed(client::openOrderedSession);
     relay.dropsResponses = true;
     var calls = List.of(session.propose(1L), session.propose(1L));
-    TestCluster.await(() -> host.machine.total == 2);
+    await(() -> host.machine.total == 2);
     relay.cut();
 
     calls.forEach(call -> assertUnknown(call, "has ended"));

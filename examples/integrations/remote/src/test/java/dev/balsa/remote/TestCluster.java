@@ -22,7 +22,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -187,13 +186,6 @@ public final class TestCluster implements AutoCloseable {
 
   public Host host(long id) {
     return hosts.get((int) id - 1);
-  }
-
-  /** The test's own timeout ends the wait. */
-  public static void await(BooleanSupplier condition) throws InterruptedException {
-    while (!condition.getAsBoolean()) {
-      Thread.sleep(10);
-    }
   }
 
   @Override
