@@ -43,7 +43,6 @@ class IdleFailuresTest {
     cluster.tick(2);
     peer.disk.snapshots().failCommits(new IOException(NO_SPACE));
     failSnapshot(peer);
-    // Trimming the log needs a record that the disk refuses, and the retry waits behind that.
     peer.disk.fillUp();
     peer.disk.refuseAllocations(true);
     cluster.await(cluster.leader().node.transferLeadership(6 - peer.id - cluster.leader().id));
