@@ -2,6 +2,7 @@
 package dev.balsa.examples.counter;
 
 import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static dev.balsa.raft.waiting.Waits.DEADLINE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.model.Member;
@@ -98,6 +99,6 @@ class AnyMemberTest {
         .storage(Wal.in(WalConfig.of(root.resolve("m" + id)).withSegmentBytes(1 << 20)))
         .transport(transport)
         .stateMachine(counter)
-        .options(options -> options.applyThreads(2));
+        .options(options -> options.applyThreads(2).requestTimeout(DEADLINE));
   }
 }

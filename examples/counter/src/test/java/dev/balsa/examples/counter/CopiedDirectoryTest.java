@@ -27,10 +27,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Copied and emptied directories beside running members, with the real WAL and real sockets. */
 @Tag("slow")
 @Timeout(180)
+@Execution(ExecutionMode.CONCURRENT)
 class CopiedDirectoryTest {
   @TempDir Path root;
   private final List<RaftNode<Long>> started = new ArrayList<>();

@@ -2,6 +2,7 @@
 package dev.balsa.examples.counter;
 
 import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static dev.balsa.raft.waiting.Waits.DEADLINE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.model.Member;
@@ -55,7 +56,8 @@ class DurableCounterTest {
         .machineDirectory(directory.resolve("state"))
         .stateMachine(counter)
         .transport(NettyTransport.builder().bind(address).build())
-        .options(o -> o.trailingEntries(0).checkpointBytesPerSecond(8_000_000));
+        .options(
+            o -> o.trailingEntries(0).checkpointBytesPerSecond(8_000_000).requestTimeout(DEADLINE));
   }
 
   @Test

@@ -28,9 +28,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** A host with shards that is forced into a cluster of its own. */
 @Timeout(300)
+@Execution(ExecutionMode.CONCURRENT)
 class ForcedShardsTest {
   private static final long SHARD = 7;
 

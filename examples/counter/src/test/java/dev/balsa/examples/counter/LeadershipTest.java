@@ -2,6 +2,7 @@
 package dev.balsa.examples.counter;
 
 import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static dev.balsa.raft.waiting.Waits.DEADLINE;
 import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -25,11 +26,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** A leader-only job, automatic promotion and priorities over the real WAL and TCP. */
 @Tag("slow")
 @Timeout(300)
 @SuppressWarnings("FutureReturnValueIgnored") // a job's refused proposal needs no handling
+@Execution(ExecutionMode.CONCURRENT)
 class LeadershipTest {
   private static final class Job implements NodeListener {
     final CompletableFuture<RaftNode<Long>> started = new CompletableFuture<>();
@@ -63,6 +67,7 @@ class LeadershipTest {
         .storage(Wal.in(WalConfig.of(root.resolve("m" + id)).withSegmentBytes(1 << 20)))
         .transport(NettyTransport.builder().bind(address).build())
         .stateMachine(counter)
+        .options(options -> options.requestTimeout(DEADLINE))
         .listener(job);
   }
 

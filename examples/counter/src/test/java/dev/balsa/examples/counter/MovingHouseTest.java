@@ -36,10 +36,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** A cluster that changes its members while it counts, over real disks and sockets. */
 @Timeout(value = 180, unit = TimeUnit.SECONDS)
 @Tag("slow")
+@Execution(ExecutionMode.CONCURRENT)
 class MovingHouseTest {
   @TempDir Path directory;
   private final TreeMap<Long, String> addresses = new TreeMap<>();

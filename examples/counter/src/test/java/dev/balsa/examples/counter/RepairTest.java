@@ -12,6 +12,7 @@ import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.raft.wal.Wal;
+import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.raft.wal.WalException;
 import java.io.File;
 import java.io.IOException;
@@ -29,10 +30,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Flips bits in the files of three members that use the real WAL and real sockets. */
 @Tag("slow")
 @Timeout(180)
+@Execution(ExecutionMode.CONCURRENT)
 class RepairTest {
   /** Large enough that a command's bytes occur nowhere else in a file. */
   private static final long AMOUNT = 0x0101_5a5a_a5a5_0000L;
@@ -53,7 +57,7 @@ class RepairTest {
         id,
         RaftNode.<Long>builder()
             .self(id)
-            .storage(Wal.in(root.resolve("m" + id)))
+            .storage(Wal.in(WalConfig.of(root.resolve("m" + id)).withSegmentBytes(1 << 20)))
             .transport(NettyTransport.builder().bind(addresses.get(id - 1)).build())
             .stateMachine(counters.get(id))
             .options(

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Sleeping groups over the real WAL and Netty. With {@code -Dsleep.groups=10000
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("slow")
 @Timeout(600)
+@Isolated("measures the CPU time of the JVM")
 class SleepingGroupsTest {
   private static final int GROUPS = Integer.getInteger("sleep.groups", 30);
   private static final int IDLE_SECONDS = Integer.getInteger("sleep.idleSeconds", 0);

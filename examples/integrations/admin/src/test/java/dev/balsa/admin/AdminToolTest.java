@@ -49,9 +49,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** After packaging, the servers here run their relocated gRPC beside the tool's ordinary one. */
 @Timeout(180)
+@Execution(ExecutionMode.CONCURRENT)
 class AdminToolTest {
   @TempDir Path directory;
   private final TestCluster cluster = new TestCluster();

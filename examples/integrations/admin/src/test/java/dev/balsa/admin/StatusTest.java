@@ -35,9 +35,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 @Tag("slow")
 @Timeout(180)
+@Execution(ExecutionMode.CONCURRENT)
 class StatusTest {
   @TempDir Path directory;
   private final TestCluster cluster = new TestCluster();

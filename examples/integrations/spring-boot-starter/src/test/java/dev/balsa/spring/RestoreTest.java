@@ -15,6 +15,7 @@ import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.raft.wal.Wal;
+import dev.balsa.raft.wal.WalConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -51,7 +52,7 @@ class RestoreTest extends Applications {
     try (Backup backup = Backup.open(file)) {
       RaftHost.builder()
           .self(1)
-          .storage(Wal.in(target.resolve("wal")))
+          .storage(Wal.in(WalConfig.of(target.resolve("wal")).withSegmentBytes(1 << 20)))
           .transport(NettyTransport.builder().bind(address).build())
           .bootstrap(Members.of("1=" + address))
           .restore(backup)

@@ -11,6 +11,7 @@ import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftHostBuilder;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.raft.wal.Wal;
+import dev.balsa.raft.wal.WalConfig;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
@@ -58,7 +59,7 @@ final class TestMember implements AutoCloseable {
     Path data = root.resolve("member-" + id);
     return RaftHost.builder()
         .self(id)
-        .storage(Wal.in(data.resolve("log")))
+        .storage(Wal.in(WalConfig.of(data.resolve("log")).withSegmentBytes(1 << 20)))
         .machineDirectory(data.resolve("shards"))
         .bootstrap(members)
         .options(

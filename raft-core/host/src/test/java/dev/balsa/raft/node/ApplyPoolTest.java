@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Several apply threads, with real threads. */
-@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ApplyPoolTest {
   private static final int GROUPS = 6;
 
@@ -212,9 +213,11 @@ class ApplyPoolTest {
     try (CapturedLog log = new CapturedLog()) {
       start(options -> options.applyThreads(2).requestTimeout(Duration.ofMillis(1_900)));
       assertThat(blockFirstGroup()).isNotDone();
-      while (!log.text().contains("has been stuck in apply")) {
-        propose(1).join();
-      }
+      await(
+          () -> {
+            propose(1).join();
+            return log.text().contains("has been stuck in apply");
+          });
       assertThat(log.text()).contains("one group cannot go on");
     }
   }

@@ -16,6 +16,7 @@ import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.raft.wal.Wal;
+import dev.balsa.raft.wal.WalConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -25,10 +26,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs the code of docs/5-reference/groups.md on the real WAL and transport. */
 @Timeout(300)
 @Tag("slow")
+@Execution(ExecutionMode.CONCURRENT)
 class GroupExamplesTest {
   @TempDir Path root;
   private final List<String> addresses = new ArrayList<>();
@@ -43,7 +47,7 @@ class GroupExamplesTest {
   private void start(int self) throws IOException {
     Members members =
         Members.of("1=" + addresses.get(0), "2=" + addresses.get(1), "3=" + addresses.get(2));
-    Path directory = root.resolve("host-" + self);
+    WalConfig directory = WalConfig.of(root.resolve("host-" + self)).withSegmentBytes(1 << 20);
     String address = addresses.get(self - 1);
     RaftHost host =
         RaftHost.builder()

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
 import dev.balsa.examples.kv.proto.ClusterGrpc;
@@ -22,7 +24,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Calls to one member, without the retries and failovers of a full client. Any thread. */
 final class Client implements AutoCloseable {
-  private static final long SECONDS = 60;
+
   private static final long PAGE = 2000;
 
   private final ManagedChannel channel;
@@ -62,7 +64,7 @@ final class Client implements AutoCloseable {
 
   PutResponse put(String key, String value) {
     return KVGrpc.newBlockingStub(channel)
-        .withDeadlineAfter(SECONDS, TimeUnit.SECONDS)
+        .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
         .put(
             PutRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8(key))
@@ -74,14 +76,14 @@ final class Client implements AutoCloseable {
   String get(String key) {
     return valueOf(
         KVGrpc.newBlockingStub(channel)
-            .withDeadlineAfter(SECONDS, TimeUnit.SECONDS)
+            .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
             .range(read(key)));
   }
 
   /** A linearizable read that is on its way when this returns. */
   ListenableFuture<RangeResponse> getLater(String key) {
     return KVGrpc.newFutureStub(channel)
-        .withDeadlineAfter(SECONDS, TimeUnit.SECONDS)
+        .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
         .range(read(key));
   }
 
@@ -101,7 +103,7 @@ final class Client implements AutoCloseable {
 
   void addMember(String peerUrl) {
     ClusterGrpc.newBlockingStub(channel)
-        .withDeadlineAfter(SECONDS, TimeUnit.SECONDS)
+        .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
         .memberAdd(MemberAddRequest.newBuilder().addPeerURLs(peerUrl).build());
   }
 
@@ -117,7 +119,7 @@ final class Client implements AutoCloseable {
     while (true) {
       RangeResponse page =
           KVGrpc.newBlockingStub(channel)
-              .withDeadlineAfter(SECONDS, TimeUnit.SECONDS)
+              .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
               .range(
                   RangeRequest.newBuilder()
                       .setKey(from)

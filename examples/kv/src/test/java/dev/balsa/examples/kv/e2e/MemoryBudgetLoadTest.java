@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE;
 import static dev.balsa.raft.waiting.Waits.await;
 import static dev.balsa.raft.waiting.Waits.pause;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -32,7 +33,6 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -57,7 +57,7 @@ import org.junit.jupiter.api.condition.OS;
 @Timeout(600)
 @EnabledOnOs(OS.LINUX)
 class MemoryBudgetLoadTest {
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+
   private static final int HEAP_MIB = 256;
   private static final int DIRECT_MIB = 128;
 
@@ -87,7 +87,7 @@ class MemoryBudgetLoadTest {
       member = cluster.member(1);
       Client good = cluster.client(1);
       for (int i = 0; i < 10; i++) {
-        good.keys(PATIENCE).put(put("large/" + i, MEGABYTE));
+        good.keys(DEADLINE).put(put("large/" + i, MEGABYTE));
       }
       // Keeps its connection from counting as idle between two requests.
       send(good, WatchGrpc.getWatchMethod(), 1, i -> watch("quiet"));
@@ -97,8 +97,8 @@ class MemoryBudgetLoadTest {
       }
       for (int i = 0; !loads.stream().allMatch(Future::isDone); i++) {
         ByteString value = bytes("value " + i);
-        good.keys(PATIENCE).put(put("good", value));
-        assertThat(good.keys(PATIENCE).range(Client.read("good")).getKvs(0).getValue())
+        good.keys(DEADLINE).put(put("good", value));
+        assertThat(good.keys(DEADLINE).range(Client.read("good")).getKvs(0).getValue())
             .isEqualTo(value);
         pause(20);
       }
@@ -149,8 +149,8 @@ class MemoryBudgetLoadTest {
   private Void churn(Client client) {
     for (int i = 0; i < 200; i++) {
       try {
-        long revision = client.keys(PATIENCE).put(put("churn", MEGABYTE)).getHeader().getRevision();
-        client.keys(PATIENCE).compact(CompactionRequest.newBuilder().setRevision(revision).build());
+        long revision = client.keys(DEADLINE).put(put("churn", MEGABYTE)).getHeader().getRevision();
+        client.keys(DEADLINE).compact(CompactionRequest.newBuilder().setRevision(revision).build());
       } catch (StatusRuntimeException e) {
         assertThat(text(e.getStatus())).isEqualTo(TOO_MANY);
         pause(50);
@@ -234,7 +234,7 @@ class MemoryBudgetLoadTest {
     int puts = 0;
     while (true) {
       try {
-        client.keys(PATIENCE).put(put("fill/" + puts, MEGABYTE));
+        client.keys(DEADLINE).put(put("fill/" + puts, MEGABYTE));
         puts++;
       } catch (StatusRuntimeException e) {
         if (!text(e.getStatus()).equals(TOO_MANY)) {
