@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
-import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
 import static dev.balsa.raft.waiting.Waits.DEADLINE;
 import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -90,7 +90,9 @@ class ThreadsTest {
                           .applyOnLoop(inline))
               .start());
     }
-    awaitSettled(nodes);
+    // This transport has no handshake, so the feature level stays pending and the group never
+    // settles.
+    await(() -> nodes.stream().allMatch(node -> node.status().membership().isBound()));
   }
 
   @AfterEach
