@@ -51,6 +51,9 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
    * The current state, as an immutable value or a copy: another thread encodes it while further
    * commands are applied. Copy nested collections too. With a derived codec, maps and sets keep the
    * order that they have here; {@code Map.copyOf} and {@code Set.copyOf} lose it.
+   *
+   * <p>Commands wait for this call, and the first that takes over 100 ms logs a warning. Keep a
+   * large state in persistent collections, which need no copy; see docs/3-build/large-states.md.
    */
   protected abstract S state();
 

@@ -19,7 +19,7 @@ public final class HeapBenchmark {
   private static final double MEBIBYTE = 1 << 20;
   private static final int RENEWALS = 10_000;
 
-  // The rule and the example of docs/3-build/large-states.md#size-the-heap.
+  // The rule of docs/3-build/large-states.md#size-the-heap, with a tenth less for each login.
   private static final long LOGIN_BYTES = 290;
   private static final long SPARE_BYTES = 128 << 20;
 
