@@ -92,6 +92,24 @@ class ElectionPacingTest {
     assertThat(cluster.all()).as("the group before it still waits").noneMatch(m -> m.leads(599));
   }
 
+  /** The remote port refuses calls to a leaderless replica, so they could not bypass the queue. */
+  @Test
+  void theWaitForASlotDoesNotMakeAReplicaLeaderless() {
+    TestCluster cluster = new TestCluster(3, 200, options -> {});
+    cluster.crash(2);
+    cluster.crash(3);
+    RaftNode<Integer> queued = cluster.member(1).nodes.get(200L);
+    cluster.tick(60);
+    assertThat(queued.isElectionOverdue()).isTrue();
+    assertThat(queued.isLeaderless()).isFalse();
+
+    var unused = queued.propose(new byte[1]);
+    cluster.tick(45);
+    assertThat(queued.isLeaderless()).isFalse();
+    cluster.tick(10);
+    assertThat(queued.isLeaderless()).isTrue();
+  }
+
   @Test
   void groupsWithoutAQuorumDoNotKeepTheOthersFromElecting() {
     TestCluster cluster = new TestCluster(3, 200, options -> {});

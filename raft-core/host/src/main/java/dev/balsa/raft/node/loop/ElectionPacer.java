@@ -90,6 +90,7 @@ final class ElectionPacer {
     private final GroupHandle group;
     private final GroupCore core;
     private final GroupClock clock;
+    private final GroupStatus groupStatus;
 
     /** From the start until it knows a leader, or must not wait any longer. */
     private boolean isPaced;
@@ -99,10 +100,11 @@ final class ElectionPacer {
     private long admittedAt;
     private long campaignedAt = NEVER;
 
-    Ticket(GroupHandle group, GroupCore core, GroupClock clock) {
+    Ticket(GroupHandle group, GroupCore core, GroupClock clock, GroupStatus groupStatus) {
       this.group = group;
       this.core = core;
       this.clock = clock;
+      this.groupStatus = groupStatus;
     }
 
     /** Lets the group campaign soon, or queues it. Pacing helps only groups that can sleep. */
@@ -131,6 +133,7 @@ final class ElectionPacer {
     private void pause() {
       isPeerCampaigning = false;
       clock.pause();
+      groupStatus.onElectionDeferred();
       waiting.add(this);
     }
 
@@ -146,6 +149,7 @@ final class ElectionPacer {
     void bypass() {
       if (isPaced) {
         isPaced = false;
+        groupStatus.onPacingEnded();
         if (waiting.remove(this)) {
           resume();
         }

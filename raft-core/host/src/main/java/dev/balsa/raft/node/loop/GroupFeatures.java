@@ -124,7 +124,7 @@ public final class GroupFeatures<R> {
         new GroupSleep(context, loop, core, clock, host.hostLinks(), clients::isProbeAnswer);
     ColdReads coldReads = new ColdReads(context, loop, core, retries, loop::checkEntries);
     this.work = new ReadyWork<>(context, shared, clients, install, coldReads, peers, loop);
-    this.firstElection = host.pacer().new Ticket(loop, core, clock);
+    this.firstElection = host.pacer().new Ticket(loop, core, clock, status);
     this.leaderTerm = new LeaderTerm(context, loop, applier::commit);
     this.placement =
         new LeaderPlacement(

@@ -30,12 +30,16 @@ final class GroupStatus {
   /** When the replica started, or last lost its leader. */
   private volatile long leaderLostAtNanos;
 
-  /** Longer after a start, because the first election only begins after a timeout. */
-  private volatile int timeoutsUntilLeaderless = OVERDUE_ELECTIONS;
+  /** From when on a replica without a leader should send its clients away. */
+  private volatile long leaderlessAtNanos;
+
+  /** Whether {@link ElectionPacer} has delayed the first election, and may do so again. */
+  private volatile boolean isElectionDeferred;
 
   GroupStatus(HostContext context, GroupCore core, IntSupplier snapshotFailures) {
     this.context = context;
     this.leaderLostAtNanos = context.clock.nanoTime();
+    this.leaderlessAtNanos = leaderLostAtNanos + timeoutsInNanos(OVERDUE_ELECTIONS);
     this.core = core;
     this.snapshotFailures = snapshotFailures;
     this.published = core.status();
@@ -73,7 +77,7 @@ final class GroupStatus {
       boolean hasSteppedDown =
           published.leader() == next.self().id()
               && published.hardState().term() == next.hardState().term();
-      timeoutsUntilLeaderless = hasSteppedDown ? 0 : 1;
+      leaderlessAtNanos = leaderLostAtNanos + timeoutsInNanos(hasSteppedDown ? 0 : 1);
     }
     published = next;
     return true;
@@ -81,17 +85,32 @@ final class GroupStatus {
 
   /** See {@code RaftNode.isElectionOverdue}. */
   boolean isElectionOverdue() {
-    return published.leader() == 0 && isLeaderLostFor(OVERDUE_ELECTIONS);
+    return published.leader() == 0
+        && context.clock.nanoTime() - leaderLostAtNanos > timeoutsInNanos(OVERDUE_ELECTIONS);
   }
 
   /** See {@code RaftNode.isLeaderless}. */
   boolean isLeaderless() {
-    return published.leader() == 0 && isLeaderLostFor(timeoutsUntilLeaderless);
+    return published.leader() == 0
+        && !isElectionDeferred
+        && context.clock.nanoTime() - leaderlessAtNanos > 0;
   }
 
-  private boolean isLeaderLostFor(int electionTimeouts) {
-    long timeoutNanos = context.options.tick().toNanos() * context.options.electionTicks();
-    return context.clock.nanoTime() - leaderLostAtNanos > electionTimeouts * timeoutNanos;
+  /** Clients must not be sent away now, because it is their request that starts the election. */
+  void onElectionDeferred() {
+    isElectionDeferred = true;
+  }
+
+  /** A deferred election gets as long as one that began at the start. */
+  void onPacingEnded() {
+    if (isElectionDeferred) {
+      leaderlessAtNanos = context.clock.nanoTime() + timeoutsInNanos(OVERDUE_ELECTIONS);
+      isElectionDeferred = false;
+    }
+  }
+
+  private long timeoutsInNanos(int electionTimeouts) {
+    return electionTimeouts * context.options.tick().toNanos() * context.options.electionTicks();
   }
 
   private static Status withSnapshotFailures(Status status, int failures) {
