@@ -12,6 +12,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -19,7 +20,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** An answer that {@code memoryBytes} no longer counts must not stay on the heap. */
+/** A query or answer that {@code memoryBytes} no longer counts must not stay on the heap. */
 @Isolated
 class AnswerRetentionTest extends RemoteFixture {
   private static final int QUERIES = 50;
@@ -42,6 +43,36 @@ class AnswerRetentionTest extends RemoteFixture {
       answers.add(new WeakReference<>(encoded));
       return encoded;
     }
+  }
+
+  @Test
+  void aRefusedQueryIsFreedWhileTheApplyThreadIsStillBusy() throws Exception {
+    cluster.options = it -> it.requestTimeout(Duration.ofMillis(500));
+    var host = single(builder -> builder);
+    var decoded = new CompletableFuture<WeakReference<String>>();
+    Codec<String> queries =
+        Codec.of(
+            Codec.STRING::write,
+            in -> {
+              String query = Codec.STRING.read(in);
+              decoded.complete(new WeakReference<>(query));
+              return query;
+            });
+    var protocol = new Protocol<>(Codec.LONG, Codec.LONG, queries, Codec.LONG);
+    var server =
+        closing(RemoteServer.of(protocol, host.node, host.machine, (machine, query) -> 0L).start());
+    var isBusy = new CompletableFuture<Boolean>();
+    var mayGoOn = new CompletableFuture<Boolean>();
+    closing(() -> mayGoOn.complete(true));
+    var unused = host.node.readLocally(() -> isBusy.complete(true) && mayGoOn.join());
+    isBusy.get();
+    var stub = DataGrpc.newBlockingStub(channel(server));
+    Request query = Request.newBuilder().setQuery(encoded("total")).build();
+
+    assertOnWire(() -> stub.call(query), "refused", "TIMED_OUT");
+
+    System.gc();
+    assertThat(decoded.get().get()).isNull();
   }
 
   @Test

@@ -18,7 +18,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
@@ -69,6 +69,31 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
     void put(byte[] encoded);
 
     void fail(String problem);
+  }
+
+  /**
+   * A read that can be withdrawn until it begins. It stays in the replica's queue after that, but
+   * is no longer charged, so it must neither keep its query nor produce an answer.
+   */
+  private static final class QueuedRead implements Supplier<Reply> {
+    private final AtomicReference<@Nullable Supplier<Reply>> pending;
+
+    QueuedRead(Supplier<Reply> read) {
+      this.pending = new AtomicReference<>(read);
+    }
+
+    boolean tryWithdraw() {
+      return pending.getAndSet(null) != null;
+    }
+
+    @Override
+    public Reply get() {
+      Supplier<Reply> read = pending.getAndSet(null);
+      if (read == null) {
+        throw new CancellationException();
+      }
+      return read.get();
+    }
   }
 
   CompletableFuture<Reply> run(Request request, Output output, StuckCalls stuck) {
@@ -176,13 +201,8 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
           "INVALID", "the index must be at least 0, but is " + request.getMinIndex());
     }
     Q query = queries.decode(request.getQuery().toByteArray(), "QUERY_FAILED");
-    AtomicBoolean isQueued = new AtomicBoolean(true);
     Supplier<Reply> read =
         () -> {
-          // After its refusal it runs elsewhere, and its answer's charge would never be released.
-          if (!isQueued.getAndSet(false)) {
-            throw new CancellationException();
-          }
           output.beforeQuery();
           long startNanos = System.nanoTime();
           try {
@@ -194,11 +214,12 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
             output.afterQuery(System.nanoTime() - startNanos);
           }
         };
+    QueuedRead queued = new QueuedRead(read);
     CompletableFuture<Reply> reply =
         request.hasMinIndex()
-            ? replica.node().readAtLeast(request.getMinIndex(), read)
-            : replica.node().read(read);
-    stuck.addQuery(replica.node(), reply, !request.hasMinIndex(), () -> isQueued.getAndSet(false));
+            ? replica.node().readAtLeast(request.getMinIndex(), queued)
+            : replica.node().read(queued);
+    stuck.addQuery(replica.node(), reply, !request.hasMinIndex(), queued::tryWithdraw);
     return reply;
   }
 
