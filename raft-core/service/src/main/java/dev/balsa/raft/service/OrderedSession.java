@@ -183,9 +183,9 @@ public final class OrderedSession<C, T> {
 
   /**
    * Completes when all commands that were proposed before have run, after their futures. If one of
-   * them has ended the session, this fails with that command's failure, as does every later call. A
-   * command that was rejected by the state machine or skipped has run; only its own future reports
-   * that.
+   * them has ended the session, this fails with that command's failure, as does every later call.
+   * Even if that is a refusal, the commands before it were applied. A command that was rejected by
+   * the state machine or skipped has run; only its own future reports that.
    */
   public CompletableFuture<@Nullable Void> flush() {
     CompletableFuture<@Nullable Void> result = queue.flush();

@@ -87,7 +87,7 @@ class TypedExamplesTest {
     Applied<Long> again = client.proposeOnce("alice/order-17", 10L).get(); // the first result
     assertThat(List.of(first.value(), again.value())).containsOnly(15L);
 
-    Session<Long, Long> session = client.openSession().get();
+    Session<Long, Long> session = client.openSession().get().keepAlive();
     long sum = session.propose(1L).get().value();
     assertThat(sum).isEqualTo(16);
 
