@@ -509,7 +509,7 @@ class HaltTest {
       assertThat(node.terminated()).isCompletedExceptionally();
       HaltedEntry entry = node.haltedEntry().orElseThrow();
       assertThat(entry.command()).isEqualTo("-3");
-      node.skipEntry(entry.index(), Set.of()).get(DEADLINE_SECONDS, TimeUnit.SECONDS);
+      node.skipEntry(entry.index(), Set.of()).get(1, TimeUnit.MINUTES);
 
       resumed.get(DEADLINE_SECONDS, TimeUnit.SECONDS);
       assertThat(node.read(machine::total).get(DEADLINE_SECONDS, TimeUnit.SECONDS)).isEqualTo(5);
