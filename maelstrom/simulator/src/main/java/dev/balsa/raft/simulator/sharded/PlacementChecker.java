@@ -3,10 +3,12 @@ package dev.balsa.raft.simulator.sharded;
 
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.shard.UnexpectedReplica;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.Marks;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -30,6 +32,9 @@ final class PlacementChecker {
 
   /** By shard: the fewest voters that a resize or a recovery has asked for. */
   private final Map<Long, Integer> fewest = new TreeMap<>();
+
+  /** The copies that the operator has discarded, until they are deleted. */
+  final List<UnexpectedReplica> discarded = new ArrayList<>();
 
   private final Verdict verdict;
   private final Marks marks;
@@ -88,7 +93,16 @@ final class PlacementChecker {
   }
 
   void onReplicaDeleted(long shard, long host) {
-    if (!doomed.contains(shard) && of(shard).contains(host)) {
+    // A learner that keeps the copy of an interrupted restore can join only once that is discarded.
+    boolean isOfOtherFounding =
+        discarded.removeIf(
+            copy ->
+                copy.shard() == shard
+                    && copy.host() == host
+                    && !copy.founding().equals(of(shard).founding()));
+    discarded.removeIf(copy -> copy.shard() == shard && copy.host() == host);
+    boolean isNeeded = isOfOtherFounding ? of(shard).isVoter(host) : of(shard).contains(host);
+    if (!doomed.contains(shard) && isNeeded) {
       violated(
           "host %s deletes its replica of shard %s, which still needs it: %s"
               .formatted(host, shard, describe(of(shard))));

@@ -106,6 +106,7 @@ final class PlacementWorkload {
         && !replica.reason().startsWith("no leader")) {
       world.marks().on(Excuse.COPY_DISCARDED);
       world.deletions(replica.shard()).forget(server.id());
+      world.placements.discarded.add(replica);
       world.note("discard", server.id(), replica.toString());
       process.call(
           () ->
