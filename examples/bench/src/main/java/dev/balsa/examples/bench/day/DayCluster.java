@@ -64,17 +64,24 @@ final class DayCluster implements AutoCloseable {
 
   /** A client with the default options. */
   RemoteClient<Counters.Command, Long, Counters.Query, Long> newClient() throws IOException {
-    Certificates tls = LoopbackCertificate.load(directory);
-    String[] addresses = ports.stream().map(each -> address(each.client())).toArray(String[]::new);
-    return RemoteClient.builder(addresses)
-        .tls(tls.keyManager(), tls.trustManager())
-        .build(Counters.PROTOCOL);
+    return clientOf(ports).build(Counters.PROTOCOL);
   }
 
+  private RemoteClient.Builder clientOf(List<MemberPorts> seeds) throws IOException {
+    Certificates tls = LoopbackCertificate.load(directory);
+    String[] addresses = seeds.stream().map(each -> address(each.client())).toArray(String[]::new);
+    return RemoteClient.builder(addresses).tls(tls.keyManager(), tls.trustManager());
+  }
+
+  /** Starts a member again, and checks its remote port as an operator does before going on. */
   void restart(int id) throws IOException {
     spawn(id);
     member(id).ask("leader-since"); // any answer shows that it listens
     openProxy(id);
+    try (var probe =
+        clientOf(List.of(ports.get(id - 1))).discovery(false).build(Counters.PROTOCOL)) {
+      probe.query(new Counters.Size()).join();
+    }
   }
 
   private void openProxy(int id) throws IOException {
