@@ -15,6 +15,7 @@ import io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.NetUtil;
+import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -184,6 +185,12 @@ public final class GrpcServer {
     watches.close();
     try {
       inFlight.drain(DRAIN);
+      // The last responses are queued on the event loops, which may lag on a busy machine.
+      for (EventExecutor loop : loops) {
+        if (!loop.isShuttingDown() && !loop.inEventLoop()) {
+          loop.submit(() -> {}).await(DRAIN.toMillis());
+        }
+      }
       // Pipelines never end by themselves; this lets their last responses out.
       server.awaitTermination(100, TimeUnit.MILLISECONDS);
       server.shutdownNow().awaitTermination(DRAIN.toSeconds(), TimeUnit.SECONDS);
