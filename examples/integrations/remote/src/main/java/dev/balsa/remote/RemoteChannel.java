@@ -156,14 +156,13 @@ final class RemoteChannel<C, R> implements OrderedSession.Channel<C, Indexed<R>>
   @Override
   public CompletableFuture<Duration> timeToLive() {
     // No session has the id 0, so this only fetches the answer.
-
     Request.Builder request = Request.newBuilder().setShard(shard).setCloseSession(0);
     return client.send(new PendingCall(request), RemoteChannel::timeToLiveOf, () -> {});
   }
 
   private static Duration timeToLiveOf(Response closed) {
-    return closed.hasValue()
-        ? Duration.ofMillis(closed.getValue().asReadOnlyByteBuffer().getLong())
+    return closed.getTimeToLiveMillis() > 0
+        ? Duration.ofMillis(closed.getTimeToLiveMillis())
         : ASSUMED_TIME_TO_LIVE;
   }
 

@@ -27,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class OrderedSession<C, T> {
-
   private final OrderedQueue<T> queue;
   private final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
   private final KeepAlive keepAlive;
@@ -106,7 +105,6 @@ public final class OrderedSession<C, T> {
 
   private OrderedSession(Channel<C, T> channel, long id, Duration retryTime) {
     this.channel = Objects.requireNonNull(channel, "channel");
-
     this.queue = new OrderedQueue<>(id, retryTime.toNanos());
     this.keepAlive = new KeepAlive(new Renewal(), channel::nanoTime);
   }

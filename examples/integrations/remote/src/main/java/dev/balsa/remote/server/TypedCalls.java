@@ -137,10 +137,8 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
           stuck
               .addCommand(node, client(node, output).closeSession(request.getCloseSession()))
               .thenApply(
-                  none -> {
-                    output.put(Codec.LONG.encode(limitsOf(node).timeToLive().toMillis()));
-                    return () -> from(node);
-                  });
+                  none ->
+                      () -> from(node).setTimeToLiveMillis(limitsOf(node).timeToLive().toMillis()));
       case WATCH, CANCEL_WATCH -> throw new IllegalStateException("ServerWatches runs these");
       case OPERATION_NOT_SET ->
           throw new RequestRefusedException(
