@@ -26,6 +26,8 @@ public enum Excuse {
   REPLACED_DATABASE("a restore set aside a database that had durable writes"),
   PLACEMENT_REWRITTEN("a shard gave up a replica after a restore or a forced recovery"),
   BETWEEN_FOUNDINGS("a replica was between two foundings during a recovery"),
+  FENCED_SILENCE("a replica that was fenced as superseded did not have to answer"),
+  NEWER_THAN_SNAPSHOTS("a shard that was in none of the restored snapshots did not have to serve"),
   TWO_CATALOGS("intact shards did not have to serve while the catalog was founded twice"),
   REMOUNTED_LOG("a host stopped for repair or replaced its log after its volumes returned"),
   RESTART_AFTER_FULL_DISK("the simulator restarted a host whose new group failed on a full disk"),

@@ -5,6 +5,7 @@ import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.shard.ShardInfo;
 import dev.balsa.raft.shard.UnexpectedReplica;
 import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.ShardEvent;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,8 +54,10 @@ record Remedies(Deployment<?> world, DrillOperator operator, Advice advice) {
     operator.eventually(Property.INVENTORY, this::inventory);
     for (Long shard : drill.newerThanSnapshots) {
       // Neither a replica nor the catalog's row was in any snapshot that is still in use.
-      if (!withData.contains(shard) && operator.info(shard).isEmpty()) {
-        world.operator.live.remove(shard);
+      if (!withData.contains(shard)
+          && operator.info(shard).isEmpty()
+          && world.operator.live.remove(shard)) {
+        world.marks().on(Excuse.NEWER_THAN_SNAPSHOTS);
       }
     }
     withData.addAll(world.operator.live);

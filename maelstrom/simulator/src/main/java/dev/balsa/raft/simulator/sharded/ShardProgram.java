@@ -107,7 +107,7 @@ final class ShardProgram<C, R, M extends TypedMachine<C, R>> extends Program {
   @Override
   protected void onTrace(Watch watch, TraceEvent event) {
     if (event instanceof TraceEvent.Started started) {
-      watch.setFenced(() -> isFenced(watch.group()));
+      watch.setFenced(() -> maybeExcuseAsFenced(watch.group()));
       world.deletions(watch.group()).forget(id());
       world.checker(watch.group()).onReached(started.snapshot().index());
       world.checker(watch.group()).time.onConfigured(started.membership());
@@ -117,6 +117,14 @@ final class ShardProgram<C, R, M extends TypedMachine<C, R>> extends Program {
         onRecovering(watch, now.membership().founding());
       }
     }
+  }
+
+  private boolean maybeExcuseAsFenced(long group) {
+    boolean isFenced = isFenced(group);
+    if (isFenced) {
+      world.marks().on(Excuse.FENCED_SILENCE);
+    }
+    return isFenced;
   }
 
   /** Only a recovery, a restore or a deletion justifies a fence. */
