@@ -157,7 +157,7 @@
     <!-- The tests to leave out, as a JUnit tag expression; "never" runs all. CONTRIBUTING.md explains the tags. -->
     <test.left.out>extended | ((slow | e2e) &amp; !smoke)</test.left.out>
     <!-- The seed of every jqwik property. With an empty value, jqwik draws fresh ones. -->
-    <balsa.property.seed>1</balsa.property.seed>
+    <property.seed>1</property.seed>
     <jacoco.skip>true</jacoco.skip>
     <coverage.check.skip>${jacoco.skip}</coverage.check.skip>
     <static.checks>false</static.checks>
@@ -473,7 +473,7 @@
             <excludedGroups>${test.left.out}</excludedGroups>
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
-              <balsa.property.seed>${balsa.property.seed}</balsa.property.seed>
+              <property.seed>${property.seed}</property.seed>
             </systemPropertyVariables>
             <properties>
               <configurationParameters>

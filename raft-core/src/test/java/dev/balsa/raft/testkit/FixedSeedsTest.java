@@ -14,7 +14,7 @@ import net.jqwik.api.lifecycle.PropertyLifecycleContext;
 
 /** The test jar that this module builds must register the hook for the other modules. */
 class FixedSeedsTest {
-  private static final String SEED = System.getProperty("balsa.property.seed", "");
+  private static final String SEED = System.getProperty("property.seed", "");
 
   static final class AssertSeed implements AroundPropertyHook {
     @Override

@@ -8,9 +8,9 @@ import net.jqwik.api.lifecycle.PropertyExecutor;
 import net.jqwik.api.lifecycle.PropertyLifecycleContext;
 
 /**
- * Gives every jqwik property the seed in {@code -Dbalsa.property.seed}, which Balsa's build sets.
- * jqwik has no such option. Without the value, as in a project that uses the published test jar,
- * jqwik draws its own seeds.
+ * Gives every jqwik property the seed in {@code -Dproperty.seed}, which Balsa's build sets. jqwik
+ * has no such option. Without the value, as in a project that uses the published test jar, jqwik
+ * draws its own seeds.
  */
 public final class FixedSeeds implements AroundPropertyHook {
   /** Called by the service loader. */
@@ -24,7 +24,7 @@ public final class FixedSeeds implements AroundPropertyHook {
   @Override
   public PropertyExecutionResult aroundProperty(
       PropertyLifecycleContext context, PropertyExecutor property) {
-    String seed = System.getProperty("balsa.property.seed", "");
+    String seed = System.getProperty("property.seed", "");
     if (!seed.isEmpty() && context.attributes().seed().isEmpty()) {
       context.attributes().setSeed(seed);
     }
