@@ -144,7 +144,7 @@ final class KeepAlive {
                 runAt(dueNanos, failedPauses + 1, step);
               } else {
                 LOG.info(
-                    "session {} is not renewed until its next command: {}",
+                    "session {} is not renewed while its client is closed or has no running member ({}); a successful command resumes the renewals",
                     target.id(),
                     RaftException.from(failure).reasonName());
                 isRunning.set(false);
