@@ -26,6 +26,11 @@ public final class Indexed<R extends @Nullable Object> {
   }
 
   /** What the state machine stated as the result; null if it stated none. */
+  public R value() {
+    return result;
+  }
+
+  /** The same as {@link #value}. */
   public R result() {
     return result;
   }

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
 /**
@@ -264,5 +265,24 @@ public final class RaftNodeBuilder<R> {
           node.ownHost();
           return node.on(launch.run(host));
         });
+  }
+
+  /**
+   * As {@link #start()} with this state machine, and returns a handle for the two: {@code
+   * startWith(new Locks(), TypedGroup::of)}. The builder then needs no type argument.
+   *
+   * @param handle called on this thread; if it throws, the node is closed
+   */
+  public <T, M extends StateMachine<T>, H> H startWith(
+      M machine, BiFunction<RaftNode<T>, M, H> handle) throws IOException {
+    @SuppressWarnings("unchecked") // only the state machine depends on the type, and is replaced
+    RaftNodeBuilder<T> typed = (RaftNodeBuilder<T>) this;
+    RaftNode<T> node = typed.stateMachine(machine).start();
+    try {
+      return handle.apply(node, machine);
+    } catch (RuntimeException | Error e) {
+      node.close();
+      throw e;
+    }
   }
 }

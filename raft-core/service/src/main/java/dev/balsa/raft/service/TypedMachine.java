@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * What {@link TypedStateMachine} and {@link TypedDurableStateMachine} share; extend one of those.
- * Propose to it only through a {@link TypedClient}.
+ * Propose to it through a {@link TypedGroup} or a {@link TypedClient}.
  *
  * <p><b>Threads.</b> As {@link StateMachine}: one call at a time.
  *
@@ -39,7 +39,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
   /** A batch is being applied, or has failed and left a part of its changes. */
   boolean hasUnfinishedBatch;
 
-  private final Codec<C> commands;
+  final Codec<C> commands;
   private final Codec<R> storedResults;
   private long entryIndex;
 
