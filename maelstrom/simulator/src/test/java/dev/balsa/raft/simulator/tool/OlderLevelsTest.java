@@ -35,7 +35,7 @@ class OlderLevelsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {0, 4})
+  @ValueSource(ints = {0, 5})
   void oneGroupIsUpgradedRolledBackAndRaised(int level) {
     Faults faults = Faults.none().fromFeatureLevel(level);
     assertUpgradesRollsBackAndRaises(

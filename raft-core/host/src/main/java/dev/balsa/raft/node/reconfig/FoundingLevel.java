@@ -43,7 +43,8 @@ public final class FoundingLevel implements GroupPart {
           "exact expiry of idempotency keys and sessions, replicated time, application versions, lease reads",
           "recorded group settings and strict mode, rejected commands, record shapes, state checks, skipping an entry",
           "migrations, corrected SQL values and rejections, restoring a deleted or live shard",
-          "ordered sessions, state checks of a derived state, warnings of edited migrations, further refusals of migrations, RETURNING in update, tables named like shadow tables");
+          "ordered sessions, state checks of a derived state, warnings of edited migrations, further refusals of migrations, RETURNING in update, tables named like shadow tables",
+          "transactions of SQL libraries inside a command");
 
   private final HostContext context;
   private final PeerDirectory peers;
