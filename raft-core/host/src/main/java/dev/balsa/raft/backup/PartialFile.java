@@ -24,7 +24,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class PartialFile extends OutputStream {
   /** One large sync at the end could stall the log's syncs on the same disk. */
-  private static final int SYNC_BYTES = 16 << 20;
+  private static final int SYNC_BYTES = 4 << 20;
 
   private final Path target;
   private final Path path;

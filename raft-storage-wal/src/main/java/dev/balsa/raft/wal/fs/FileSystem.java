@@ -92,6 +92,14 @@ public interface FileSystem {
   void delete(Path file) throws IOException;
 
   /**
+   * Removes a file that no reader has open, and frees its space in small steps. Freeing a large
+   * file at once can stall the syncs of other files. The default calls {@link #delete}.
+   */
+  default void deleteGradually(Path file) throws IOException {
+    delete(file);
+  }
+
+  /**
    * Takes a lock that ends with the process, or when the result is closed. Creates the file.
    *
    * @return null if another process, or another user in this one, holds it

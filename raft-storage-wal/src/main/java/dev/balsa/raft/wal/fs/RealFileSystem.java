@@ -37,6 +37,8 @@ final class RealFileSystem implements FileSystem {
 
   private static final int MAX_HEAP_READ_BYTES = 1 << 20;
 
+  private static final int DELETE_STEP_BYTES = 4 << 20;
+
   private static final int ZEROS_BYTES = 256 << 10;
   private static final int BLOCK_BYTES = 4096;
   private static final ByteBuffer ALIGNED_ZEROS =
@@ -223,6 +225,41 @@ final class RealFileSystem implements FileSystem {
   @Override
   public void delete(Path file) throws IOException {
     BusyFiles.retry(() -> DataFiles.delete(file));
+  }
+
+  @Override
+  public void deleteGradually(Path file) throws IOException {
+    try (FileChannel channel = openForShrinking(file)) {
+      delete(file);
+      if (channel != null) {
+        // Otherwise a power loss could bring the name back, with a part of the content.
+        syncDirectory(file.toAbsolutePath().getParent());
+        shrink(channel);
+      }
+    }
+  }
+
+  /** Null if the file is small, or if it cannot or must not be truncated. */
+  private static FileChannel openForShrinking(Path file) {
+    try {
+      // Truncating would also destroy an operator's hard link, or the target of a symbolic link.
+      return Files.size(file) > DELETE_STEP_BYTES
+              && Files.getAttribute(file, "unix:nlink").equals(1)
+          ? FileChannel.open(file, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)
+          : null;
+    } catch (IOException | UnsupportedOperationException e) {
+      return null;
+    }
+  }
+
+  private static void shrink(FileChannel deleted) {
+    try {
+      for (long size = deleted.size() - DELETE_STEP_BYTES; size > 0; size -= DELETE_STEP_BYTES) {
+        deleted.truncate(size);
+      }
+    } catch (IOException e) {
+      // Closing the file frees the rest.
+    }
   }
 
   @Override

@@ -14,6 +14,9 @@ import java.util.Objects;
 
 /** A snapshot file being written, by one thread at a time. */
 final class SnapshotFileSink extends SnapshotStore.Sink {
+  /** The log's syncs wait behind a sync of this file, so each must be short. */
+  static final int SYNC_BYTES = 4 << 20;
+
   private final SnapshotFiles store;
   private final Path path;
   private final StorageFile file;
@@ -23,6 +26,7 @@ final class SnapshotFileSink extends SnapshotStore.Sink {
   private final byte[] chunk;
   private long fullChunks;
   private int inChunk;
+  private long unsyncedBytes;
   private boolean closed;
 
   /** What this has reported to the spares as written. */
@@ -120,7 +124,16 @@ final class SnapshotFileSink extends SnapshotStore.Sink {
         writeChunk();
         fullChunks++;
         inChunk = 0;
+        maybeForce();
       }
+    }
+  }
+
+  private void maybeForce() throws IOException {
+    unsyncedBytes += chunk.length;
+    if (unsyncedBytes >= SYNC_BYTES) {
+      force();
+      unsyncedBytes = 0;
     }
   }
 

@@ -516,7 +516,7 @@ public final class SnapshotFiles implements SnapshotStore {
 
   private void remove(Path path) throws IOException {
     if (!corrupt.maybeSetAside(path)) {
-      fileSystem.delete(path);
+      fileSystem.deleteGradually(path);
     }
     names.remove(path.getFileName().toString());
     verified.remove(path);

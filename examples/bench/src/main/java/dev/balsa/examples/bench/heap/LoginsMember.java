@@ -90,7 +90,7 @@ public final class LoginsMember {
       case "idle" -> underLoad(() -> node.after(Duration.ofNanos(numbers[0])).get());
       case "snapshot" -> underLoad(() -> node.takeSnapshot().get());
       case "check" -> underLoad(() -> HeapBenchmark.requireEqual(node.checkState().get()));
-      case "backup" -> underLoad(this::backUp);
+      case "backup" -> backUpUnderLoad();
       case "checkAndBackUp" -> checkAndBackUp();
       case "slowest" -> slowestNanos.get();
       case "catchUp" -> catchUp();
@@ -150,11 +150,15 @@ public final class LoginsMember {
 
   /** Returns how long it took. */
   private long backUp() throws IOException {
-    Path file = directory.resolve("backup");
-    Files.deleteIfExists(file);
     long begin = System.nanoTime();
-    node.backup(BackupWriter.to(file));
+    node.backup(BackupWriter.to(directory.resolve("backup")));
     return System.nanoTime() - begin;
+  }
+
+  private long backUpUnderLoad() throws Exception {
+    // Before the measurement, because deleting a large file can stall the disk.
+    Files.deleteIfExists(directory.resolve("backup"));
+    return underLoad(this::backUp);
   }
 
   private long checkAndBackUp() throws IOException {
