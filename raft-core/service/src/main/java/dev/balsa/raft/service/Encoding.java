@@ -76,6 +76,9 @@ final class Encoding {
   }
 
   static void writeString(String value, DataOutputStream out) throws IOException {
+    if (out instanceof Streams.UnlockedOutput unlocked && unlocked.tryWriteAscii(value)) {
+      return;
+    }
     // getBytes would turn every unpaired surrogate into '?', and so merge distinct keys.
     if (hasUnpairedSurrogate(value)) {
       throw new IOException("a string has an unpaired surrogate");

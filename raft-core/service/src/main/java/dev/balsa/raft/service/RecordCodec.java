@@ -29,7 +29,11 @@ final class RecordCodec implements Codec<Object> {
   /** The number of components without {@code Since}. */
   private final int required;
 
-  private record Component(String name, int since, Derived derived, MethodHandle accessor) {}
+  /**
+   * Both accessors take an {@code Object}. The first returns one, and the second the declared type.
+   */
+  private record Component(
+      String name, int since, Derived derived, MethodHandle accessor, MethodHandle unboxed) {}
 
   /** Takes what was derived for each component. Throws if the record is not accessible. */
   RecordCodec(Class<?> type, List<Derived> derived) throws ReflectiveOperationException {
@@ -40,7 +44,9 @@ final class RecordCodec implements Codec<Object> {
     for (int i = 0; i < declared.length; i++) {
       String name = declared[i].getName();
       int since = RequiredVersions.ofField(type, name);
-      components[i] = new Component(name, since, derived.get(i), accessorOf(declared[i]));
+      MethodHandle unboxed = accessorOf(declared[i]);
+      MethodHandle accessor = unboxed.asType(MethodType.genericMethodType(1));
+      components[i] = new Component(name, since, derived.get(i), accessor, unboxed);
       parameters[i] = declared[i].getType();
     }
     constructor = type.getDeclaredConstructor(parameters);
@@ -51,7 +57,9 @@ final class RecordCodec implements Codec<Object> {
   private static MethodHandle accessorOf(RecordComponent component) throws IllegalAccessException {
     Method accessor = component.getAccessor();
     accessor.setAccessible(true);
-    return MethodHandles.lookup().unreflect(accessor).asType(MethodType.genericMethodType(1));
+    return MethodHandles.lookup()
+        .unreflect(accessor)
+        .asType(MethodType.methodType(component.getType(), Object.class));
   }
 
   List<Shape.Part> parts() {
@@ -72,7 +80,34 @@ final class RecordCodec implements Codec<Object> {
     int count = required == components.length ? required : countToWrite(value);
     out.writeByte(count);
     for (int i = 0; i < count; i++) {
-      components[i].derived.codec().write(valueOf(components[i], value), out);
+      writeComponent(components[i], value, out);
+    }
+  }
+
+  /** Does not box the common numbers, because the garbage of a large state causes GC pauses. */
+  private void writeComponent(Component component, Object owner, DataOutputStream out)
+      throws IOException {
+    Class<?> declared = component.unboxed.type().returnType();
+    if (declared == long.class || declared == double.class) {
+      out.writeLong(bitsOf(component.unboxed, owner));
+    } else if (declared == int.class) {
+      out.writeInt((int) bitsOf(component.unboxed, owner));
+    } else {
+      component.derived.codec().write(valueOf(component, owner), out);
+    }
+  }
+
+  private long bitsOf(MethodHandle accessor, Object owner) throws IOException {
+    Class<?> declared = accessor.type().returnType();
+    try {
+      if (declared == int.class) {
+        return (int) accessor.invokeExact(owner);
+      } else if (declared == long.class) {
+        return (long) accessor.invokeExact(owner);
+      }
+      return Double.doubleToLongBits((double) accessor.invokeExact(owner));
+    } catch (Throwable e) {
+      throw failure(owner.getClass(), e);
     }
   }
 

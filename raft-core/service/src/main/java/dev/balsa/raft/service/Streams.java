@@ -30,8 +30,37 @@ final class Streams {
   }
 
   static class UnlockedOutput extends DataOutputStream {
+    private static final int MAX_ASCII_LENGTH = 1 << 10;
+    private static final byte[] EMPTY = {};
+
+    private byte[] ascii = EMPTY;
+
     UnlockedOutput(OutputStream out) {
       super(out);
+    }
+
+    /**
+     * Writes a short ASCII string as its length and bytes; returns false for any other. It reuses
+     * one array, because an array for each string of a large state causes GC pauses.
+     */
+    boolean tryWriteAscii(String text) throws IOException {
+      int length = text.length();
+      if (length > MAX_ASCII_LENGTH) {
+        return false;
+      }
+      if (length > ascii.length) {
+        ascii = new byte[length];
+      }
+      for (int i = 0; i < length; i++) {
+        char unit = text.charAt(i);
+        if (unit > Byte.MAX_VALUE) {
+          return false;
+        }
+        ascii[i] = (byte) unit;
+      }
+      writeInt(length);
+      write(ascii, 0, length);
+      return true;
     }
 
     @Override

@@ -6,13 +6,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.management.ThreadMXBean;
 import dev.balsa.raft.spi.StateMachine.Snapshot;
 import java.io.ByteArrayOutputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.management.ManagementFactory;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
@@ -22,8 +25,7 @@ import org.junit.jupiter.api.Test;
 class LargeCollectionsTest {
   private static final int ENTRIES = 50_000;
 
-  /** Boxed, so that reading the component allocates nothing. */
-  record Id(Long number) {}
+  record Id(long number) {}
 
   record Counters(Map<Id, Long> map, Set<Id> set) {}
 
@@ -55,6 +57,49 @@ class LargeCollectionsTest {
   void aHashTableIsSortedInPackedArrays() throws IOException {
     // An encoded key has 9 bytes, and an array of its own would take 32.
     assertThat(allocatedBytesPerKey(filled(new HashMap<>()).snapshot())).isLessThan(32);
+  }
+
+  record Account(String owner, long cents, int changes, double rate) {}
+
+  record Accounts(Map<String, Account> map) {}
+
+  @Test
+  void asciiStringsAndNumbersAreWrittenAndHashedWithoutGarbage() throws IOException {
+    Map<String, Account> map = new LinkedHashMap<>();
+    for (int i = 0; i < ENTRIES; i++) {
+      map.put("account " + i, new Account("owner " + i, i, i, i));
+    }
+    StateHolder<Accounts> holder = new StateHolder<>(Codec.of(Accounts.class), new Accounts(map));
+    assertThat(allocatedBytesPerKey(holder.snapshot())).isZero();
+    assertThat(allocatedBytesPerKey(holder.checks.derivedState())).isZero();
+  }
+
+  @Test
+  void stringsAndNumbersHaveTheSameBytesWithAndWithoutTheShortcuts() throws IOException {
+    List<String> owners =
+        List.of(
+            "long name",
+            "",
+            "a\0\177",
+            "a\200",
+            "a\u0141",
+            "b",
+            "x".repeat(1024),
+            "y".repeat(1025));
+    ByteArrayOutputStream expected = new ByteArrayOutputStream();
+    ByteArrayOutputStream actual = new ByteArrayOutputStream();
+    DataOutputStream plain = new DataOutputStream(expected);
+    DataOutputStream unlocked = new Streams.UnlockedOutput(actual);
+    double unusualNan = Double.longBitsToDouble(-1);
+    for (String owner : owners) {
+      Codec.of(Account.class).write(new Account(owner, Long.MIN_VALUE, -2, unusualNan), unlocked);
+      plain.writeByte(4);
+      Codec.BYTES.write(owner.getBytes(StandardCharsets.UTF_8), plain);
+      plain.writeLong(Long.MIN_VALUE);
+      plain.writeInt(-2);
+      plain.writeDouble(unusualNan);
+    }
+    assertThat(actual.toByteArray()).isEqualTo(expected.toByteArray());
   }
 
   record Blobs(Set<byte[]> set) {}
