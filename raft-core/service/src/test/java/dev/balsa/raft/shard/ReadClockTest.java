@@ -98,6 +98,18 @@ class ReadClockTest {
   }
 
   @Test
+  void unequalJumpsOfBothClocksBetweenTwoReadsAreIgnored() {
+    begin();
+    assertThat(read(2)).isEqualTo(hosts.trueTime());
+    hosts.monotonicErrors.put(2L, 500_000L);
+    hosts.run(3_000);
+    hosts.wallErrors.put(2L, YEAR);
+    hosts.run(3_000);
+    assertThat(readLocally(2)).isBetween(hosts.trueTime() - 1_000, hosts.trueTime());
+    assertThat(read(2)).isEqualTo(hosts.trueTime());
+  }
+
+  @Test
   void readsAdvanceWhenAllWallClocksAreBehind() {
     begin();
     IDS.forEach(id -> hosts.wallErrors.put(id, -YEAR));

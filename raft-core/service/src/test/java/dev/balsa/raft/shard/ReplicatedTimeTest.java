@@ -82,6 +82,18 @@ class ReplicatedTimeTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({"500000,900000", "900000,500000"})
+  void unequalJumpsOfBothOfTheLeadersClocksAreIgnored(long monotonicMillis, long wallMillis) {
+    hosts.begin();
+    assertTrueTime(1);
+    long leader = hosts.leader();
+    hosts.monotonicErrors.put(leader, monotonicMillis);
+    hosts.wallErrors.put(leader, wallMillis);
+    hosts.run(3_000);
+    assertTrueTime(1);
+  }
+
   @Test
   void timeGoesOnWhenAllClocksGoBack() {
     hosts.begin();

@@ -27,15 +27,14 @@ final class MemberTime {
   /** The replicated time, 0 before the first time entry, and the local clocks when it was seen. */
   private long replicated;
 
-  private long monotonic;
-  private long wall;
-  private long tick;
+  private ClockReading seenAt;
   private boolean hasWarned;
 
   MemberTime(HostContext context, GroupHandle group, MemberPolls polls) {
     this.context = context;
     this.group = group;
     this.polls = polls;
+    this.seenAt = ClockReading.take(context, polls, 0);
   }
 
   /** To be called soon after entries are applied. A late call only makes {@link #read} earlier. */
@@ -43,9 +42,7 @@ final class MemberTime {
     long applied = polls.control().nowMillis();
     if (applied != replicated) {
       replicated = applied;
-      monotonic = polls.monotonicMillis();
-      wall = context.clock.epochMillis();
-      tick = group.ticks();
+      seenAt = readClocks();
     }
   }
 
@@ -60,19 +57,16 @@ final class MemberTime {
 
   /** The replicated time plus what has elapsed here since it changed; 0 if there is none. */
   long extrapolated() {
-    return extrapolatedAt(context.clock.epochMillis());
+    observe();
+    return replicated == 0 ? 0 : replicated + readClocks().elapsedSince(seenAt);
   }
 
-  private long extrapolatedAt(long now) {
-    observe();
-    // A jump of the monotonic clock must not count. Neither the wall clock nor the ticks follow it.
-    long ticked = context.options.tick().multipliedBy(group.ticks() - tick).toMillis();
-    long elapsed = Math.min(polls.monotonicMillis() - monotonic, Math.max(now - wall, ticked));
-    return replicated == 0 ? 0 : replicated + elapsed;
+  private ClockReading readClocks() {
+    return ClockReading.take(context, polls, group.ticks());
   }
 
   private long lagOf(long now) {
-    long extrapolated = extrapolatedAt(now);
+    long extrapolated = extrapolated();
     long lag = extrapolated == 0 ? 0 : extrapolated - now;
     if (lag > QuorumClock.WARN_ABOVE && !hasWarned) {
       hasWarned = true;

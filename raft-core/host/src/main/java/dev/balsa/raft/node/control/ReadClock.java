@@ -25,7 +25,7 @@ public final class ReadClock implements GroupPart {
   private static final int MAX_WAIT_TIMEOUTS = 2;
 
   /** The time, and the local clocks at which it was right. */
-  private record Sample(long time, long monotonic, long wall) {}
+  private record Sample(long time, ClockReading clocks) {}
 
   private final HostContext context;
   private final GroupHandle group;
@@ -48,13 +48,15 @@ public final class ReadClock implements GroupPart {
     this.core = core;
     this.polls = polls;
     this.own = new MemberTime(context, group, polls);
-    this.quorum = new QuorumClock(context, polls, /* warns= */ false);
+    this.quorum = new QuorumClock(context, group, polls, /* warns= */ false);
     core.beforeRead(this::prepareRead);
   }
 
   /** The time for a read that runs now; 0 if the group has none. For the apply worker. */
   public long read() {
-    long time = extrapolated();
+    Sample last = sample;
+    // Only the loop may read its ticks.
+    long time = last == null ? 0 : extrapolate(last, last.clocks.tick());
     // A new sample can be slightly earlier. A large step corrects clocks that were wrong.
     if (time > lastRead || lastRead - time > QuorumClock.TOLERANCE) {
       lastRead = time;
@@ -62,14 +64,10 @@ public final class ReadClock implements GroupPart {
     return lastRead;
   }
 
-  private long extrapolated() {
-    Sample last = sample;
-    if (last == null) {
-      return 0;
-    }
-    // A jump of the monotonic clock must not count.
-    long limit = Math.max(context.clock.epochMillis() - last.wall, QuorumClock.TOLERANCE);
-    return last.time + Math.min(polls.monotonicMillis() - last.monotonic, limit);
+  private long extrapolate(@Nullable Sample from, long tick) {
+    return from == null
+        ? 0
+        : from.time + ClockReading.take(context, polls, tick).elapsedSince(from.clocks);
   }
 
   /** Returns whether a linearizable read may go on. */
@@ -85,11 +83,12 @@ public final class ReadClock implements GroupPart {
       return;
     }
     hasFloor = quorum.update(status);
-    long time = Math.max(own.extrapolated(), hasFloor ? quorum.floor() : extrapolated());
-    if (time > 0) {
-      sample = new Sample(time, polls.monotonicMillis(), context.clock.epochMillis());
-    }
     sampleTick = group.ticks();
+    long time =
+        Math.max(own.extrapolated(), hasFloor ? quorum.floor() : extrapolate(sample, sampleTick));
+    if (time > 0) {
+      sample = new Sample(time, ClockReading.take(context, polls, sampleTick));
+    }
     // The wait is bounded, because a member that reaches only the leader must still serve reads.
     long limit = sampleTick + (long) MAX_WAIT_TIMEOUTS * context.options.electionTicks();
     waitEndsAt = hasFloor || status.leader() == 0 ? NEVER : Math.min(waitEndsAt, limit);

@@ -256,7 +256,7 @@ public final class TimeStamper implements GroupPart {
       term = status.hardState().term();
       stampIndex = 0;
       recordedMillis = 0;
-      clock = new QuorumClock(context, polls, /* warns= */ true);
+      clock = new QuorumClock(context, group, polls, /* warns= */ true);
     }
     return clock;
   }
