@@ -11,7 +11,7 @@ import org.jspecify.annotations.NullMarked;
  * @param <R> the type of their results
  * @param <Q> the type of the queries
  * @param <A> the type of their answers
- * @param commands the same codec as the state machine's
+ * @param commands may differ from the state machine's codec, which encodes each command for the log
  * @param results never sees a null result
  * @param queries its bytes are never stored
  * @param answers never sees a null answer

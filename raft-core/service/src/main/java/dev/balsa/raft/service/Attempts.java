@@ -7,6 +7,7 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.spi.MachineControl.CheckedEntry;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -61,7 +62,7 @@ final class Attempts {
         operation = Operation.owned(owner, operation);
       }
       omitsFence = false;
-      return node.proposeRepeatable(Operation.CODEC.encode(operation));
+      return node.proposeChecked(CheckedEntry.repeatable(Operation.CODEC.encode(operation)));
     }
 
     /** The fence also rejects calls on a member that lagged, or that only overlap an expiry. */
@@ -150,10 +151,12 @@ final class Attempts {
     private CompletableFuture<Applied<R>> make(RaftNode<Applied<R>> node, int reads) {
       Status status = node.status();
       if (Operation.hasLevelTwo(status)) {
-        return node.proposeNoCopy(Operation.CODEC.encode(new Operation.RestampingLimits(limits)));
+        return node.proposeChecked(
+            CheckedEntry.of(Operation.CODEC.encode(new Operation.RestampingLimits(limits))));
       }
       if (reads > 0 && status.membership().featureLevel() < 2) {
-        return node.proposeNoCopy(Operation.CODEC.encode(new Operation.Limits(limits)));
+        return node.proposeChecked(
+            CheckedEntry.of(Operation.CODEC.encode(new Operation.Limits(limits))));
       }
       if (reads == MAX_READS) {
         // The old kind could expire keys early, which level 2 rules out.

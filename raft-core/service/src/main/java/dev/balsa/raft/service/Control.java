@@ -292,6 +292,15 @@ final class Control implements MachineControl {
     return Operation.CODEC.encode(migrations.entry(version));
   }
 
+  Codec<?> commands() {
+    return machine.commands;
+  }
+
+  @Override
+  public Optional<RuntimeException> rejectionOf(byte[] entry) {
+    return Optional.ofNullable(DecodeCheck.rejectionOf(entry, this));
+  }
+
   @Override
   public Optional<MigrationControl> migrationControl() {
     return Optional.of(migrations);

@@ -69,6 +69,21 @@ final class DerivedCodecs {
     return codec instanceof Root || List.of(Codec.LONG, Codec.STRING, Codec.BYTES).contains(codec);
   }
 
+  /** Whether the two are one codec, or were derived from one class. */
+  static boolean isSame(Codec<?> one, Codec<?> other) {
+    return one.equals(other)
+        || (one instanceof Root<?> first
+            && other instanceof Root<?> second
+            && first.type == second.type);
+  }
+
+  /** False if the codec was derived from a class of which the value is no instance. */
+  static boolean mayEncode(Codec<?> codec, Object value) {
+    return !(codec instanceof Root<?> root)
+        || root.type.isPrimitive()
+        || root.type.isInstance(value);
+  }
+
   private static final class Root<T> implements Codec<T> {
     private final Class<T> type;
     private final Derived derived;

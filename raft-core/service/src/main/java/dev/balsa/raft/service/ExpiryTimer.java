@@ -2,6 +2,7 @@
 package dev.balsa.raft.service;
 
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.spi.MachineControl.CheckedEntry;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
@@ -114,7 +115,7 @@ final class ExpiryTimer {
       intervalMillis = 2 * tick.millis();
     }
     var unused =
-        node.proposeNoCopy(Operation.CODEC.encode(tick))
+        node.proposeChecked(CheckedEntry.of(Operation.CODEC.encode(tick)))
             .whenComplete(
                 (applied, failure) -> {
                   // Only now: a command applied just before the tick shows a reading that is stale.

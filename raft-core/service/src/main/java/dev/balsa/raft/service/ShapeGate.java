@@ -7,6 +7,7 @@ import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.service.RejectedException.Reason;
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shapes;
+import dev.balsa.raft.spi.MachineControl.CheckedEntry;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.Set;
@@ -37,8 +38,18 @@ final class ShapeGate {
     this.settings = settings;
   }
 
-  /** Makes {@code attempt} only if its member's gate admits the command. */
-  static <R> Call.Attempt<R> guard(Call.Attempt<R> attempt, Shape codec, Object command) {
+  /** Makes {@code attempt} only if the group has the command's version and its records. */
+  static <R> Call.Attempt<R> guard(
+      Call.Attempt<R> attempt, Shape codec, Object command, int requiredVersion) {
+    Call.Attempt<R> gated =
+        codec.kind() == Shape.Kind.OPAQUE ? attempt : ifRecorded(attempt, codec, command);
+    return requiredVersion <= 1
+        ? gated
+        : new AtVersion<>(gated, command.getClass().getSimpleName(), requiredVersion);
+  }
+
+  private static <R> Call.Attempt<R> ifRecorded(
+      Call.Attempt<R> attempt, Shape codec, Object command) {
     return new Call.Attempt<>() {
       @Override
       public CompletableFuture<Applied<R>> make(RaftNode<Applied<R>> node) {
@@ -103,7 +114,8 @@ final class ShapeGate {
   }
 
   private static CompletableFuture<Boolean> afterHeldEntries(RaftNode<?> node) {
-    return node.proposeRepeatable(Operation.CODEC.encode(new Operation.Close(0)))
+    return node.proposeChecked(
+            CheckedEntry.repeatable(Operation.CODEC.encode(new Operation.Close(0))))
         .handle(
             (applied, failure) -> {
               if (failure != null) {
@@ -152,7 +164,7 @@ final class ShapeGate {
   }
 
   @SuppressWarnings("ReferenceEquality") // comparing the trees is the cost that this avoids
-  private @Nullable RejectedException rejection(Shape codec, Object command) {
+  @Nullable RejectedException rejection(Shape codec, Object command) {
     Shapes recorded = settings.shapes();
     Comparison known = last;
     if (known.recorded != recorded || (known.codec != codec && !known.codec.equals(codec))) {

@@ -8,11 +8,12 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.service.Call.Route;
 import dev.balsa.raft.service.RejectedException.Reason;
-import dev.balsa.raft.service.shape.Shape;
+import dev.balsa.raft.spi.MachineControl.CheckedEntry;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Futures fail with {@link RefusedException} or {@link RejectedException} if no attempt of that
  * call was applied, and otherwise with {@link OutcomeUnknownException}. A command that does not
  * decode after encoding, or that the group's recorded shapes lack, is rejected before it is
- * proposed.
+ * proposed. So is one whose bytes the state machine's codec cannot read, or reads as another value.
  *
  * <p><b>Threads.</b> Safe for any thread. Futures complete as those of {@link RaftNode} do, so
  * their callbacks must not block.
@@ -50,12 +51,17 @@ public final class TypedClient<C, R> {
   private final Duration retryTime;
   private final Session.@Nullable Owner owner;
 
+  /** The state machine's codec, if it is to encode the commands in place of {@link #commands}. */
+  private final @Nullable Codec<?> conversion;
+
   private TypedClient(
       Codec<C> commands,
       @Nullable Route<R> route,
       @Nullable Supplier<CompletableFuture<RaftNode<Applied<R>>>> lookup,
       Duration retryTime,
-      Session.@Nullable Owner owner) {
+      Session.@Nullable Owner owner,
+      @Nullable Codec<?> conversion) {
+    this.conversion = conversion;
     this.owner = owner;
     this.lookup = lookup;
     this.commands = Objects.requireNonNull(commands, "commands");
@@ -70,6 +76,24 @@ public final class TypedClient<C, R> {
   }
 
   /**
+   * Internal: a client for a port that has decoded its commands with {@code commands}. It encodes
+   * them with the state machine's codec, unless they are of other classes than the machine's.
+   *
+   * @hidden
+   */
+  @SuppressWarnings("InvalidBlockTag") // javadoc knows @hidden
+  public static <C, R> TypedClient<C, R> forPort(Codec<C> commands, RaftNode<Applied<R>> member) {
+    List<RaftNode<Applied<R>>> members = List.of(member);
+    return new TypedClient<>(
+        commands,
+        new Route<>(() -> members),
+        null,
+        DEFAULT_RETRY_TIME,
+        null,
+        DecodeCheck.otherCodecOf(member, commands));
+  }
+
+  /**
    * A client that moves to the next member after a failed attempt.
    *
    * @param members returns at least one member, all of the same group; called on any thread for
@@ -77,7 +101,7 @@ public final class TypedClient<C, R> {
    */
   public static <C, R> TypedClient<C, R> ofMembers(
       Codec<C> commands, Supplier<List<RaftNode<Applied<R>>>> members) {
-    return new TypedClient<>(commands, new Route<>(members), null, DEFAULT_RETRY_TIME, null);
+    return new TypedClient<>(commands, new Route<>(members), null, DEFAULT_RETRY_TIME, null, null);
   }
 
   /**
@@ -88,7 +112,7 @@ public final class TypedClient<C, R> {
    */
   public static <C, R> TypedClient<C, R> ofLookup(
       Codec<C> commands, Supplier<CompletableFuture<RaftNode<Applied<R>>>> lookup) {
-    return new TypedClient<>(commands, null, lookup, DEFAULT_RETRY_TIME, null);
+    return new TypedClient<>(commands, null, lookup, DEFAULT_RETRY_TIME, null, null);
   }
 
   /**
@@ -102,7 +126,7 @@ public final class TypedClient<C, R> {
     if (time.isNegative() || time.compareTo(MAX_RETRY_TIME) > 0) {
       throw new IllegalArgumentException("the retry time must be 0 to 1 day, but is " + time);
     }
-    return new TypedClient<>(commands, route, lookup, time, owner);
+    return new TypedClient<>(commands, route, lookup, time, owner, conversion);
   }
 
   /**
@@ -112,7 +136,7 @@ public final class TypedClient<C, R> {
    */
   public TypedClient<C, R> onBehalfOf(Session.Owner caller) {
     return new TypedClient<>(
-        commands, route, lookup, retryTime, Objects.requireNonNull(caller, "caller"));
+        commands, route, lookup, retryTime, Objects.requireNonNull(caller, "caller"), conversion);
   }
 
   /** Proposes a command as {@link RaftNode#propose} does: no retries and no deduplication. */
@@ -132,7 +156,7 @@ public final class TypedClient<C, R> {
         members -> members.leaderOf(term),
         (payload, first) -> {
           byte[] entry = Operation.CODEC.encode(new Operation.Plain(payload));
-          return node -> node.proposeAsLeader(term, entry);
+          return node -> node.proposeChecked(new CheckedEntry(entry, false, OptionalLong.of(term)));
         });
   }
 
@@ -246,14 +270,34 @@ public final class TypedClient<C, R> {
 
   /** A command that was encoded at its call, so that it can be proposed later. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  record Encoded<C>(C command, byte[] payload, int requiredVersion) {}
+  record Encoded<C>(C command, Codec<C> codec, byte[] payload, int requiredVersion) {}
 
   /** Throws {@link RejectedException} if the command does not encode and decode. */
   Encoded<C> encode(C command) {
     try {
-      return new Encoded<>(command, payload(command), commands.requiredVersion(command));
+      Objects.requireNonNull(command, "the command is null");
+      Encoded<C> converted = maybeConvert(command);
+      return converted != null
+          ? converted
+          : new Encoded<>(
+              command, commands, payload(commands, command), commands.requiredVersion(command));
     } catch (RuntimeException e) {
       throw invalid(e);
+    }
+  }
+
+  private @Nullable Encoded<C> maybeConvert(C command) {
+    if (conversion == null || !DerivedCodecs.mayEncode(conversion, command)) {
+      return null;
+    }
+    @SuppressWarnings("unchecked") // a wrong type is caught below
+    Codec<C> codec = (Codec<C>) conversion;
+    try {
+      int version = Math.max(codec.requiredVersion(command), commands.requiredVersion(command));
+      return new Encoded<>(command, codec, payload(codec, command), version);
+    } catch (ClassCastException | UnsupportedOperationException e) {
+      // The port has its own classes, or the machine's codec only reads. The bytes may still fit.
+      return null;
     }
   }
 
@@ -295,11 +339,11 @@ public final class TypedClient<C, R> {
         : CompletableFuture.completedFuture(route.current());
   }
 
-  private byte[] payload(C command) {
-    byte[] payload = commands.encode(Objects.requireNonNull(command, "the command is null"));
+  private static <C> byte[] payload(Codec<C> codec, C command) {
+    byte[] payload = codec.encode(command);
     try {
       // In the log, it would stop every member.
-      commands.decode(payload);
+      codec.decode(payload);
     } catch (IOException e) {
       throw new IllegalArgumentException("the codec cannot decode what it encoded: " + e, e);
     }
@@ -309,21 +353,22 @@ public final class TypedClient<C, R> {
   private Call.Attempt<R> attemptOf(Operation operation) {
     if (operation instanceof Operation.Plain) {
       byte[] entry = Operation.CODEC.encode(operation);
-      return node -> node.proposeNoCopy(entry);
+      return node -> node.proposeChecked(CheckedEntry.of(entry));
     }
     Session.Owner caller = owner;
     // A session's row names the owner that pays for it, so only a bound one must say who calls.
     if (caller == null || !(caller.isBound() || operation instanceof Operation.Open)) {
 
       byte[] entry = Operation.CODEC.encode(operation);
-      return node -> node.proposeRepeatable(entry);
+      return node -> node.proposeChecked(CheckedEntry.repeatable(entry));
     }
     return node -> {
       if (Operation.hasLevel(node.status(), 3)) {
-        return node.proposeRepeatable(Operation.CODEC.encode(Operation.owned(caller, operation)));
+        return node.proposeChecked(
+            CheckedEntry.repeatable(Operation.CODEC.encode(Operation.owned(caller, operation))));
       }
       if (!caller.isBound()) {
-        return node.proposeRepeatable(Operation.CODEC.encode(operation));
+        return node.proposeChecked(CheckedEntry.repeatable(Operation.CODEC.encode(operation)));
       }
       // Retryable, because a member that lags or has just started may not know the level yet.
       return CompletableFuture.failedFuture(
@@ -354,19 +399,13 @@ public final class TypedClient<C, R> {
       Duration retryFor,
       Function<Route<R>, RaftNode<Applied<R>>> choice,
       BiFunction<byte[], RaftNode<Applied<R>>, Call.Attempt<R>> request) {
-    C command = encoded.command();
-    int required = encoded.requiredVersion();
     return call(
-        first -> {
-          Call.Attempt<R> attempt = request.apply(encoded.payload(), first);
-          Shape shape = DerivedCodecs.shapeOf(commands);
-          if (shape.kind() != Shape.Kind.OPAQUE) {
-            attempt = ShapeGate.guard(attempt, shape, command);
-          }
-          return required <= 1
-              ? attempt
-              : new ShapeGate.AtVersion<>(attempt, command.getClass().getSimpleName(), required);
-        },
+        first ->
+            ShapeGate.guard(
+                DecodeCheck.guard(request.apply(encoded.payload(), first), encoded),
+                DerivedCodecs.shapeOf(encoded.codec()),
+                encoded.command(),
+                encoded.requiredVersion()),
         retryFor,
         choice,
         applied -> applied);

@@ -7,6 +7,7 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.spi.MachineControl.CheckedEntry;
 import dev.balsa.raft.spi.MigrationControl;
 import java.util.List;
 import java.util.Objects;
@@ -101,7 +102,7 @@ final class ShardMigration {
     if (shard.phase() == Phase.CREATING && !shard.isAdopted()) {
       String mistake = machine.trialFailure(version);
       return mistake == null
-          ? node.propose(control.versionEntry(version))
+          ? node.proposeChecked(CheckedEntry.of(control.versionEntry(version)))
           : report(version, RefusedException.MIGRATION_REFUSED, mistake);
     }
     long earlierRefusals = machine.refusals();

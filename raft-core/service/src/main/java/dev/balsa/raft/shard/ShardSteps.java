@@ -9,6 +9,7 @@ import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.spi.MachineControl.CheckedEntry;
 import dev.balsa.raft.spi.MigrationControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.util.List;
@@ -247,7 +248,8 @@ final class ShardSteps {
     }
     return status.membership().featureLevel() < MachineControl.FEATURE_LEVEL
         ? node.raiseFeatureLevelTo(MachineControl.FEATURE_LEVEL)
-        : node.propose(machine.machineControl().orElseThrow().versionEntry(version));
+        : node.proposeChecked(
+            CheckedEntry.of(machine.machineControl().orElseThrow().versionEntry(version)));
   }
 
   private CompletableFuture<?> record(Status status) {

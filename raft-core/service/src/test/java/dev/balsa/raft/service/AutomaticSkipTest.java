@@ -12,6 +12,7 @@ import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.spi.MachineControl.CheckedEntry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -248,7 +249,7 @@ class AutomaticSkipTest {
   @Test
   void undecodableCommandHalts() {
     start(false);
-    var unused = node(group.leader()).propose(new byte[0]);
+    var unused = node(group.leader()).proposeChecked(CheckedEntry.of(new byte[0]));
     assertHalted();
   }
 

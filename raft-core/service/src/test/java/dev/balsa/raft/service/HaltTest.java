@@ -18,6 +18,7 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.TestCluster;
 import dev.balsa.raft.spi.CorruptDataException;
+import dev.balsa.raft.spi.MachineControl.CheckedEntry;
 import dev.balsa.raft.spi.SkipId;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -241,7 +242,7 @@ class HaltTest {
     RaftNode<Applied<Long>> leader = node(group.leader());
     byte[] keyed = Operation.CODEC.encode(new Operation.Keyed("key", new byte[] {1, 2, 3}));
     for (byte[] entry : List.of(new byte[0], keyed, keyed, plain(1))) {
-      var unused = leader.propose(entry);
+      var unused = leader.proposeChecked(CheckedEntry.of(entry));
     }
 
     for (String command : List.of("0 bytes: ", "3 bytes: 010203")) {
@@ -426,7 +427,8 @@ class HaltTest {
   void tooNewVersionIsNotSkippable() {
     start(false);
     RaftNode<Applied<Long>> leader = node(group.leader());
-    var unused = leader.propose(Operation.CODEC.encode(new Operation.Version(2)));
+    var unused =
+        leader.proposeChecked(CheckedEntry.of(Operation.CODEC.encode(new Operation.Version(2))));
 
     assertThat(group.failureOf(leader.terminated()))
         .hasMessageContaining("supports only version 1");

@@ -9,8 +9,10 @@ import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.service.RejectedException.Reason;
+import dev.balsa.raft.spi.MachineControl.CheckedEntry;
 import java.io.DataInputStream;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -73,7 +75,7 @@ class TypedClientTest {
   void undecodableEntryStopsTheGroupUntilItIsSkipped() {
     long index = group.await(client.propose(1L)).index() + 1;
     RaftNode<Applied<Long>> leader = group.nodes.get(group.leader());
-    assertThat(group.failureOf(leader.propose(new byte[] {9})))
+    assertThat(group.failureOf(leader.proposeChecked(CheckedEntry.of(new byte[] {9}))))
         .isInstanceOf(OutcomeUnknownException.class);
     assertThat(group.failureOf(leader.terminated()))
         .hasStackTraceContaining("skipsUndecodable(" + index + ")");
@@ -159,8 +161,10 @@ class TypedClientTest {
   @Test
   void tooLargeCommandIsNotRetried() {
     byte[] large = new byte[NodeOptions.builder().build().maxCommandBytes()];
-    assertThat(TypedClient.of(Codec.BYTES, group.nodes.get(1L)).proposeOnce("key", large))
-        .isCompletedExceptionally();
+    Deployment ofBytes = Deployment.of(new Deployment.Release(Codec.BYTES, 1, false, List.of()));
+    var call = ofBytes.client(1).proposeOnce("key", large);
+    assertThat(call).isCompletedExceptionally();
+    assertThat(ofBytes.failureOf(call)).hasMessageContaining("TOO_LARGE");
   }
 
   @Test

@@ -169,7 +169,7 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
   private TypedClient<C, R> client(RaftNode<Applied<R>> node, Output output) {
     // The remote client retries, because it can choose another host.
     return output.forCaller(
-        node, TypedClient.of(protocol.commands(), node).withRetryTime(Duration.ZERO));
+        node, TypedClient.forPort(protocol.commands(), node).withRetryTime(Duration.ZERO));
   }
 
   private CompletableFuture<Applied<R>> propose(TypedClient<C, R> client, Request request) {

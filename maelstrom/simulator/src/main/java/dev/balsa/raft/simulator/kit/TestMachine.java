@@ -15,6 +15,7 @@ import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.service.TypedStateMachine;
 import dev.balsa.raft.simulator.service.TemporaryDirectory;
 import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.spi.MachineControl.CheckedEntry;
 import dev.balsa.raft.spi.MigrationControl;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.wal.Wal;
@@ -249,7 +250,7 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
     while (control.deadlineMillis() <= clock.epochMillis() && control.deadlineMillis() > fired) {
       fired = control.deadlineMillis();
       // This entry adds no time. As before any proposal, the leader first logs its own clock.
-      await(node().propose(control.exactTimeEntry(0, 0)));
+      await(node().proposeChecked(CheckedEntry.of(control.exactTimeEntry(0, 0))));
     }
     return clock.nanosAt(control.deadlineMillis());
   }
