@@ -51,6 +51,7 @@
     <module>examples/integrations/jdbc</module>
     <module>examples/integrations/rocksdb</module>
     <module>examples/integrations/micrometer</module>
+    <module>examples/integrations/server</module>
     <module>examples/integrations/spring-boot-starter</module>
     <module>examples/integrations/bom</module>
     <module>examples/counter</module>

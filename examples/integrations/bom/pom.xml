@@ -84,6 +84,11 @@
       </dependency>
       <dependency>
         <groupId>dev.balsa</groupId>
+        <artifactId>balsa-server</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.balsa</groupId>
         <artifactId>balsa-spring-boot-starter</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.spring;
 
-import static dev.balsa.spring.PropertyException.require;
+import static dev.balsa.server.settings.SettingException.require;
 
 import dev.balsa.micrometer.BalsaMetrics;
 import dev.balsa.raft.diagnosis.Readiness;
@@ -9,10 +9,17 @@ import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.service.TypedGroup;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.shard.Shards;
+import dev.balsa.remote.RemoteServer;
+import dev.balsa.server.host.HostFactory;
+import dev.balsa.server.host.HostHealth;
+import dev.balsa.server.host.PodAdmission;
+import dev.balsa.server.host.RemoteFactory;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -46,6 +53,14 @@ import org.springframework.util.function.SingletonSupplier;
 public final class BalsaAutoConfiguration {
   BalsaAutoConfiguration() {}
 
+  @Bean
+  PortBundles balsaPortBundles(
+      BalsaProperties properties,
+      ObjectProvider<SslBundles> sslBundles,
+      List<BalsaCustomizer> customizers) {
+    return new PortBundles(properties, sslBundles::getObject, !customizers.isEmpty());
+  }
+
   /**
    * Depends on the service, so that Spring destroys the beans that state machines use after the
    * host.
@@ -56,7 +71,7 @@ public final class BalsaAutoConfiguration {
       ConfigurableEnvironment environment,
       List<GroupService<?, ?>> groups,
       List<ShardedService<?, ?, ?>> sharded,
-      ObjectProvider<SslBundles> bundles,
+      PortBundles bundles,
       List<BalsaCustomizer> customizers) {
     PropertyNames.check(environment);
     int services = groups.size() + sharded.size();
@@ -66,16 +81,24 @@ public final class BalsaAutoConfiguration {
         "needs one bean of type GroupService or ShardedService, but found "
             + services
             + "; declare one, or set this to false");
-    return new HostFactory(properties, bundles::getObject, customizers);
+    return new HostFactory(
+        properties.toSettings(),
+        bundles.peer,
+        transport -> customizers.forEach(customizer -> customizer.transport(transport)),
+        host -> customizers.forEach(customizer -> customizer.host(host)));
   }
 
   @Bean
   RemoteFactory balsaRemoteFactory(
       BalsaProperties properties,
       HostFactory host,
-      ObjectProvider<SslBundles> bundles,
+      PortBundles bundles,
       List<BalsaCustomizer> customizers) {
-    return new RemoteFactory(properties.remote(), host, bundles::getObject, customizers);
+    return new RemoteFactory(
+        properties.toSettings(),
+        host,
+        bundles.remote,
+        customizers.stream().<Consumer<RemoteServer.Builder>>map(each -> each::remote).toList());
   }
 
   /** After the remote port's checks, so that a mistake there creates no log. */
@@ -84,9 +107,7 @@ public final class BalsaAutoConfiguration {
   @DependsOn("balsaRemoteFactory")
   RaftHost balsaHost(HostFactory factory, List<ShardedService<?, ?, ?>> sharded)
       throws IOException {
-    factory.checkImport(!sharded.isEmpty());
-    factory.restoreIfAsked(!sharded.isEmpty());
-    return factory.start();
+    return factory.start(!sharded.isEmpty());
   }
 
   @Bean
@@ -98,18 +119,10 @@ public final class BalsaAutoConfiguration {
 
   @Bean
   BalsaMetrics balsaMetrics(
-      RaftHost host,
-      HostFactory factory,
-      BalsaProperties properties,
-      ObjectProvider<Shards<?, ?, ?>> shards) {
-    BalsaMetrics.Builder metrics = BalsaMetrics.of(host);
+      RaftHost host, HostFactory factory, ObjectProvider<Shards<?, ?, ?>> shards) {
+    BalsaMetrics.Builder metrics = factory.metrics(host);
     shards.ifAvailable(metrics::shards);
-    return metrics
-        .transport(factory.transport)
-        .wal(factory.log)
-        .perGroup(properties.metrics().perGroup())
-        .perPeer(properties.metrics().perPeer())
-        .build();
+    return metrics.build();
   }
 
   @Configuration(proxyBeanMethods = false)
@@ -122,9 +135,7 @@ public final class BalsaAutoConfiguration {
         RaftHost host, HostFactory factory, GroupService<C, R> service, RemoteFactory remote)
         throws IOException {
       RaftNode<Applied<R>> node = factory.startGroup(host, service.machine);
-      if (remote.advertised != null) {
-        ClientAddress.publish(node, remote.advertised);
-      }
+      remote.advertiseIn(node);
       return node;
     }
 
@@ -132,6 +143,13 @@ public final class BalsaAutoConfiguration {
     <C, R> TypedClient<C, R> balsaClient(
         GroupService<C, R> service, RaftNode<Applied<R>> balsaNode) {
       return TypedClient.of(service.commands, balsaNode);
+    }
+
+    @Bean
+    @SuppressWarnings("unchecked") // Spring infers the machine's type from the injection point
+    <C, R, M extends TypedMachine<C, R>> TypedGroup<C, R, M> balsaGroup(
+        GroupService<C, R> service, RaftNode<Applied<R>> balsaNode) {
+      return TypedGroup.of(balsaNode, (M) service.machine);
     }
 
     @Bean
@@ -162,9 +180,7 @@ public final class BalsaAutoConfiguration {
     <C, R, M extends TypedMachine<C, R>> Shards<C, R, M> balsaShards(
         RaftHost host, ShardedService<C, R, M> service, RemoteFactory remote) throws IOException {
       Shards.Builder<C, R, M> builder = service.shards.apply(host);
-      if (remote.advertised != null) {
-        builder.clientAddress(remote.advertised);
-      }
+      remote.advertised().ifPresent(builder::clientAddress);
       return builder.start();
     }
 

@@ -1,20 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.spring;
 
-import dev.balsa.raft.backup.RestoreOptions;
-import dev.balsa.raft.netty.TransportOptions;
 import dev.balsa.raft.node.NodeOptions;
-import dev.balsa.raft.spi.InvalidOptionException;
-import dev.balsa.raft.wal.WalConfig;
-import dev.balsa.remote.RemoteServer;
-import java.nio.file.Path;
+import dev.balsa.server.settings.Setting;
+import dev.balsa.server.settings.Settings;
+import dev.balsa.server.settings.Syntax;
+import java.lang.reflect.Method;
+import java.lang.reflect.RecordComponent;
 import java.time.Duration;
+import java.util.EnumMap;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.util.ReflectionUtils;
 import org.springframework.util.unit.DataSize;
 
 /**
@@ -27,6 +28,7 @@ import org.springframework.util.unit.DataSize;
  * @param enabled Whether to start Balsa.
  * @param id This member's id, 1 or more. Required without balsa.pods.address.
  * @param dataDir Directory for the log and the databases. Required.
+ * @param machineDir Directory for the databases. By default machines in balsa.data-dir.
  * @param members Founding members, each as id=host:port, or a map from id to host:port; the same
  *     text on all of them.
  * @param clusterToken Distinguishes clusters that have the same founding members.
@@ -51,6 +53,7 @@ record BalsaProperties(
     @DefaultValue("true") boolean enabled,
     @Nullable Long id,
     @Nullable String dataDir,
+    @Nullable String machineDir,
     @DefaultValue List<String> members,
     @Nullable String clusterToken,
     @Nullable String restoreFrom,
@@ -70,11 +73,12 @@ record BalsaProperties(
 
   BalsaProperties {
     dataDir = stripped(dataDir);
+    machineDir = stripped(machineDir);
     clusterToken = stripped(clusterToken);
-    restoreFrom = PropertySyntax.unquoted(restoreFrom);
-    importFrom = PropertySyntax.unquoted(importFrom);
-    members = PropertySyntax.addresses(members);
-    join = PropertySyntax.addresses(join);
+    restoreFrom = Syntax.unquoted(restoreFrom);
+    importFrom = Syntax.unquoted(importFrom);
+    members = Syntax.addresses(members);
+    join = Syntax.addresses(join);
   }
 
   /**
@@ -90,13 +94,7 @@ record BalsaProperties(
       @Nullable String service,
       @DefaultValue("false") boolean newService,
       @DefaultValue("0") long minTerm,
-      @DefaultValue("0") long minIndex) {
-    RestoreOptions toOptions() {
-      RestoreOptions options = new RestoreOptions(0, newService, false, minTerm, minIndex);
-      String id = stripped(service);
-      return id == null ? options : options.ofService(id);
-    }
-  }
+      @DefaultValue("0") long minIndex) {}
 
   /**
    * One configuration for all pods of a StatefulSet.
@@ -113,8 +111,8 @@ record BalsaProperties(
       @Nullable String name,
       @DefaultValue List<Long> retiredIds) {
     Pods {
-      address = PropertySyntax.unquoted(address);
-      name = PropertySyntax.unquoted(name);
+      address = Syntax.unquoted(address);
+      name = Syntax.unquoted(name);
     }
   }
 
@@ -134,14 +132,8 @@ record BalsaProperties(
       @DefaultValue("8MB") DataSize maxFrameBytes,
       @DefaultValue("1") int eventLoopThreads) {
     Peer {
-      bind = PropertySyntax.unquoted(bind);
-      sslBundle = PropertySyntax.unquoted(sslBundle);
-    }
-
-    TransportOptions limit(TransportOptions options) {
-      return options
-          .maxFrameBytes(intBytes("maxFrameBytes", maxFrameBytes))
-          .eventLoopThreads(eventLoopThreads);
+      bind = Syntax.unquoted(bind);
+      sslBundle = Syntax.unquoted(sslBundle);
     }
   }
 
@@ -184,29 +176,11 @@ record BalsaProperties(
       @Nullable Integer sessionSharePercent,
       @DefaultValue("false") boolean bindSessions) {
     Remote {
-      bind = PropertySyntax.unquoted(bind);
-      advertise = PropertySyntax.unquoted(advertise);
-      sslBundle = PropertySyntax.unquoted(sslBundle);
-      clientSslBundle = PropertySyntax.unquoted(clientSslBundle);
+      bind = Syntax.unquoted(bind);
+      advertise = Syntax.unquoted(advertise);
+      sslBundle = Syntax.unquoted(sslBundle);
+      clientSslBundle = Syntax.unquoted(clientSslBundle);
       admins = stripped(admins);
-    }
-
-    RemoteServer.Builder limit(RemoteServer.Builder server) {
-      if (memoryBytes != null) {
-        server.memoryBytes(memoryBytes.toBytes());
-      }
-      if (sessionSharePercent != null) {
-        server.sessionSharePercent(sessionSharePercent);
-      }
-      if (bindSessions) {
-        server.bindSessions();
-      }
-      return server
-          .maxMessageBytes(intBytes("maxMessageBytes", maxMessageBytes))
-          .maxConnections(maxConnections)
-          .maxRequests(maxRequests)
-          .maxWatches(maxWatches)
-          .maxWatchBytes(maxWatchBytes.toBytes());
     }
   }
 
@@ -256,35 +230,7 @@ record BalsaProperties(
       @DefaultValue("0B") DataSize checkpointBytesPerSecond,
       @Nullable Boolean repair,
       @Nullable Duration stateCheckInterval,
-      @DefaultValue("0") int automaticSkipsPerMinute) {
-    /** A property that is set overrides the preset. */
-    NodeOptions toOptions(boolean isPreset) {
-      NodeOptions.Builder options =
-          isPreset ? NodeOptions.builder().preset() : NodeOptions.builder();
-      Optional.ofNullable(applyThreads).ifPresent(options::applyThreads);
-      Optional.ofNullable(repair).ifPresent(options::repair);
-      Optional.ofNullable(stateCheckInterval).ifPresent(options::stateCheckInterval);
-      return options
-          .tick(tick)
-          .electionTicks(electionTicks)
-          .heartbeatTicks(heartbeatTicks)
-          .requestTimeout(requestTimeout)
-          .inboxCapacity(inboxCapacity)
-          .inboxBytes(inboxBytes.toBytes())
-          .maxCommandBytes(intBytes("maxCommandBytes", maxCommandBytes))
-          .entryCacheBytes(entryCacheBytes.toBytes())
-          .snapshotEvery(snapshotEvery)
-          .snapshotEveryBytes(snapshotEveryBytes.toBytes())
-          .trailingEntries(trailingEntries)
-          .trailingBytes(trailingBytes.toBytes())
-          .loops(loops)
-          .sleepAfterTicks(sleepAfterTicks)
-          .balanceLeaders(balanceLeaders)
-          .automaticSkipsPerMinute(automaticSkipsPerMinute)
-          .checkpointBytesPerSecond(checkpointBytesPerSecond.toBytes())
-          .build();
-    }
-  }
+      @DefaultValue("0") int automaticSkipsPerMinute) {}
 
   /**
    * The write-ahead log.
@@ -292,13 +238,7 @@ record BalsaProperties(
    * @param segmentBytes Size of a segment file. An empty log takes three.
    * @param spareSegments Segments kept for reuse.
    */
-  record Log(@DefaultValue("64MB") DataSize segmentBytes, @DefaultValue("4") int spareSegments) {
-    WalConfig toConfig(Path directory) {
-      return WalConfig.of(directory)
-          .withSegmentBytes(intBytes("segmentBytes", segmentBytes))
-          .withSpareSegments(spareSegments);
-    }
-  }
+  record Log(@DefaultValue("64MB") DataSize segmentBytes, @DefaultValue("4") int spareSegments) {}
 
   /**
    * The Micrometer meters.
@@ -317,11 +257,24 @@ record BalsaProperties(
     return texts.stream().map(String::strip).filter(text -> !text.isEmpty()).toList();
   }
 
-  private static int intBytes(String name, DataSize size) {
-    if (size.isNegative() || size.toBytes() > Integer.MAX_VALUE) {
-      throw new InvalidOptionException(
-          name, name + " must be positive and below 2GB, but is " + size);
+  /** These properties without those that only Spring has. */
+  Settings toSettings() {
+    Map<Setting, Object> values = new EnumMap<>(Setting.class);
+    collect("balsa", this, values);
+    return new Settings(values);
+  }
+
+  private static void collect(String name, @Nullable Object value, Map<Setting, Object> values) {
+    if (value instanceof Record section) {
+      for (RecordComponent part : section.getClass().getRecordComponents()) {
+        Method accessor = part.getAccessor();
+        ReflectionUtils.makeAccessible(accessor);
+        collect(
+            name + "." + part.getName(), ReflectionUtils.invokeMethod(accessor, section), values);
+      }
+    } else if (value != null) {
+      Object plain = value instanceof DataSize size ? size.toBytes() : value;
+      Setting.named(name).ifPresent(setting -> values.put(setting, plain));
     }
-    return (int) size.toBytes();
   }
 }

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.spring;
 
+import static dev.balsa.server.settings.SettingException.require;
+
 import dev.balsa.remote.Protocol;
 import dev.balsa.remote.RemoteClient;
+import dev.balsa.server.host.RemoteFactory;
+import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -26,11 +30,27 @@ final class ClientAutoConfiguration {
   @ConditionalOnMissingBean(RemoteClient.class)
   @SuppressWarnings("unchecked") // Spring infers the type arguments from the injection point
   <C, R, Q, A> RemoteClient<C, R, Q, A> balsaRemoteClient(
-      ShardedService<?, ?, ?> service, RemoteFactory remote) {
+      ShardedService<?, ?, ?> service,
+      BalsaProperties properties,
+      RemoteFactory remote,
+      PortBundles bundles,
+      List<BalsaCustomizer> customizers) {
     if (service.protocol == null) {
       throw new IllegalStateException(
           "a RemoteClient needs a service that serves commands; use ShardedService.of(protocol, machines, queries)");
     }
-    return remote.client((Protocol<C, R, Q, A>) service.protocol);
+    // It begins at this host's port, and learns the other hosts there.
+    String address = remote.advertised().orElse("");
+    require(
+        !address.isEmpty(),
+        "balsa.remote.bind",
+        "is not set, and the RemoteClient bean needs it on every host");
+    RemoteClient.Builder client = RemoteClient.builder(address);
+    if (properties.remote().plaintext()) {
+      client.plaintext();
+    }
+    bundles.secure(client);
+    customizers.forEach(customizer -> customizer.client(client));
+    return client.build((Protocol<C, R, Q, A>) service.protocol);
   }
 }

@@ -6,6 +6,7 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.service.TypedGroup;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.remote.Protocol;
 import dev.balsa.remote.QueryHandler;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Declare this as a bean to run one Raft group, with id 1. The starter then provides a {@link
- * TypedClient}, the {@link RaftNode} and its {@link RaftHost}.
+ * TypedGroup}, a {@link TypedClient}, the {@link RaftNode} and its {@link RaftHost}.
  *
  * <p><b>Threads.</b> Immutable.
  *

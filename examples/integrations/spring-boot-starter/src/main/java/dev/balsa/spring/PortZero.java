@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.spring;
 
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
+import dev.balsa.server.settings.ListenAddress;
+import dev.balsa.server.settings.SettingException;
+import dev.balsa.server.settings.Syntax;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.boot.context.properties.bind.BindException;
 import org.springframework.boot.context.properties.bind.BindHandler;
@@ -39,7 +38,7 @@ final class PortZero implements ApplicationContextInitializer<ConfigurableApplic
     for (String name : List.of(MEMBERS, REMOTE)) {
       List<String> values = addresses(environment, name);
       if (values.size() == 1) {
-        withFreePort(values.get(0)).ifPresent(value -> replaced.put(name, value));
+        ListenAddress.withFreePort(values.get(0)).ifPresent(value -> replaced.put(name, value));
       }
     }
     if (!replaced.isEmpty()) {
@@ -50,32 +49,12 @@ final class PortZero implements ApplicationContextInitializer<ConfigurableApplic
   private static List<String> addresses(ConfigurableEnvironment environment, String name) {
     try {
       BindHandler syntax = new PropertySyntax().apply(BindHandler.DEFAULT);
-      return PropertySyntax.addresses(
+      return Syntax.addresses(
           Binder.get(environment)
               .bind(name, Bindable.listOf(String.class), syntax)
               .orElseGet(List::of));
-    } catch (BindException | PropertyException malformed) {
+    } catch (BindException | SettingException malformed) {
       return List.of();
-    }
-  }
-
-  /** Takes {@code host:port} or {@code id=host:port}. */
-  private static Optional<String> withFreePort(String value) {
-    if (!value.endsWith(":0")) {
-      return Optional.empty();
-    }
-    String prefix = value.substring(0, value.length() - ":0".length());
-    try {
-      InetAddress host =
-          InetAddress.getAllByName(prefix.substring(prefix.indexOf('=') + 1).strip())[0];
-      if (!host.isLoopbackAddress()) {
-        return Optional.empty(); // more likely a mistake in production than a test
-      }
-      try (ServerSocket probe = new ServerSocket(0, 1, host)) {
-        return Optional.of(prefix + ":" + probe.getLocalPort());
-      }
-    } catch (IOException unusable) {
-      return Optional.empty();
     }
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.spring;
 
+import dev.balsa.server.settings.SettingException;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -24,7 +25,7 @@ final class PropertyNames {
   static void check(ConfigurableEnvironment environment) {
     for (String name : unknown("balsa.", environment.getSystemProperties().keySet())) {
       // Maven passes -Dbalsa.version, the usual name for a dependency's version, on to tests.
-      PropertyException.require(
+      SettingException.require(
           name.equals("balsa.version"), name, "is unknown; the properties are " + ALL);
     }
     // Not an error: Kubernetes sets variables such as BALSA_PORT for a service named balsa.

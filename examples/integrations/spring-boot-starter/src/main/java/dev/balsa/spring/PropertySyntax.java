@@ -2,14 +2,13 @@
 package dev.balsa.spring;
 
 import dev.balsa.raft.spi.Quantities;
+import dev.balsa.server.settings.SettingException;
+import dev.balsa.server.settings.Syntax;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,39 +36,9 @@ final class PropertySyntax implements ConfigurationPropertiesBindHandlerAdvisor 
   private static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of("balsa");
   private static final ConfigurationPropertyName MEMBERS = ROOT.append("members");
 
-  /** Only after a port: other white space is part of the text from which the cluster id is made. */
-  private static final Pattern AFTER_ADDRESS = Pattern.compile("(?<=:\\d{1,5})[\\h\\v;\"']+");
-
-  /** The quotes and brackets around a list, but not the brackets of an IPv6 address. */
-  private static final Pattern PUNCTUATION =
-      Pattern.compile("^(?:[\\h\\v\"'{]|\\[(?![^=\\[]*]\\s*:))+|[\\h\\v\"';}\\]]+$");
-
   @Override
   public BindHandler apply(BindHandler parent) {
     return new Handler(parent);
-  }
-
-  /** Splits what Boot, which splits only at commas, has left in one item. */
-  static List<String> addresses(List<String> items) {
-    return items.stream()
-        .flatMap(AFTER_ADDRESS::splitAsStream)
-        .map(item -> PUNCTUATION.matcher(item).replaceAll("").strip())
-        .filter(item -> !item.isEmpty())
-        .toList();
-  }
-
-  /** Null if blank. A properties file, unlike YAML, keeps quotes. */
-  static @Nullable String unquoted(@Nullable String text) {
-    String plain = Objects.toString(text, "").strip().replaceFirst("^([\"'])(.*)\\1$", "$2");
-    return plain.isBlank() ? null : plain.strip();
-  }
-
-  static boolean isOn(String text) {
-    return switch (Objects.toString(unquoted(text), "").toLowerCase(Locale.ROOT)) {
-      case "true", "yes", "on", "1" -> true;
-      case "false", "no", "off", "0" -> false;
-      default -> throw new IllegalArgumentException("'" + text + "' is neither true nor false");
-    };
   }
 
   private static @Nullable Object parse(String name, Class<?> type, String text) {
@@ -81,7 +50,7 @@ final class PropertySyntax implements ConfigurationPropertiesBindHandlerAdvisor 
           Quantities.parseBytes(name.endsWith("second") ? text.replaceFirst("/s\\b", "") : text));
     }
     if (type == Boolean.class) {
-      return isOn(text);
+      return Syntax.isOn(text);
     }
     // Boot narrows it, and refuses an overflow.
     return type == Long.class || type == Integer.class ? Quantities.parseLong(text) : null;
@@ -155,7 +124,8 @@ final class PropertySyntax implements ConfigurationPropertiesBindHandlerAdvisor 
       String problem = ROOT.isAncestorOf(name) ? ambiguity(name, context, result) : null;
       if (problem != null) {
         String preset = text(ROOT.append("preset"), context);
-        PropertyException.require(preset.isBlank() || !isOn(preset), name.toString(), problem);
+        SettingException.require(
+            preset.isBlank() || !Syntax.isOn(preset), name.toString(), problem);
         LOG.warn("{}: {}. It is read as {}", name, problem, result);
       }
       return super.onSuccess(name, target, context, result);
@@ -168,10 +138,10 @@ final class PropertySyntax implements ConfigurationPropertiesBindHandlerAdvisor 
       Object value = null;
       if (name.equals(MEMBERS)) {
         value = members(context);
-      } else if (ROOT.isAncestorOf(name) && !(error instanceof PropertyException)) {
+      } else if (ROOT.isAncestorOf(name) && !(error instanceof SettingException)) {
         Class<?> type = ClassUtils.resolvePrimitiveIfNecessary(target.getType().toClass());
         String text = text(name, context);
-        value = PropertyException.naming(name.toString(), () -> parse(name.toString(), type, text));
+        value = SettingException.naming(name.toString(), () -> parse(name.toString(), type, text));
       }
       // As a success, or Boot would report the property as unknown.
       return value == null
@@ -189,14 +159,14 @@ final class PropertySyntax implements ConfigurationPropertiesBindHandlerAdvisor 
       for (ConfigurationPropertyName name : names) {
         String id = name.getLastElement(Form.ORIGINAL);
         String address = text(name, context).strip();
-        PropertyException.require(
+        SettingException.require(
             id.matches("\\d+") && !address.isEmpty() && !address.contains("="),
             "balsa.members",
             "cannot read %s='%s'; write either a map with entries like 1: host:port, or a list with items like 1=host:port"
                 .formatted(name, address));
         String member = id + "=" + address;
         String other = members.put(id, member);
-        PropertyException.require(
+        SettingException.require(
             other == null || other.equals(member),
             "balsa.members",
             "has both " + other + " and " + member + "; give each member its own id");

@@ -3,6 +3,7 @@ package dev.balsa.spring;
 
 import dev.balsa.micrometer.BalsaMetrics;
 import dev.balsa.remote.RemoteServer;
+import dev.balsa.server.host.RemoteFactory;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;

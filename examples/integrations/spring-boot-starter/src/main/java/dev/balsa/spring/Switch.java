@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.spring;
 
+import dev.balsa.server.settings.SettingException;
+import dev.balsa.server.settings.Syntax;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.context.annotation.Condition;
 import org.springframework.context.annotation.ConditionContext;
@@ -20,7 +22,7 @@ abstract class Switch implements Condition {
   @Override
   public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
     String text = context.getEnvironment().getProperty(property, "");
-    return text.isBlank() || PropertyException.naming(property, () -> PropertySyntax.isOn(text));
+    return text.isBlank() || SettingException.naming(property, () -> Syntax.isOn(text));
   }
 
   static final class Enabled extends Switch {

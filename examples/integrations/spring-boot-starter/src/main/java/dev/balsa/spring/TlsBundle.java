@@ -9,7 +9,6 @@ import java.nio.file.StandardCopyOption;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.PrivateKey;
-import java.security.PublicKey;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -51,15 +50,6 @@ record TlsBundle(SslBundle bundle, String alias, List<X509Certificate> authoriti
     }
     X509TrustManager trust = (X509TrustManager) bundle.getManagers().getTrustManagers()[0];
     return new TlsBundle(bundle, aliases.get(0), List.of(trust.getAcceptedIssuers()));
-  }
-
-  /** Compares keys, because a renewed CA certificate verifies all that the old one did. */
-  boolean sharesAuthorityWith(TlsBundle other) {
-    return !Collections.disjoint(authorityKeys(), other.authorityKeys());
-  }
-
-  private List<PublicKey> authorityKeys() {
-    return authorities.stream().map(X509Certificate::getPublicKey).toList();
   }
 
   private static IllegalArgumentException unfit(String name, String problem) {

@@ -10,6 +10,7 @@ import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.testkit.FreePorts;
+import dev.balsa.server.host.HostHealth;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.spring;
 
+import static dev.balsa.server.settings.Setting.PRESET;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.netty.NettyTransport;
@@ -9,6 +10,9 @@ import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.raft.wal.WalConfig;
+import dev.balsa.server.host.LibraryOptions;
+import dev.balsa.server.settings.Setting;
+import dev.balsa.server.settings.Settings;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -148,13 +152,28 @@ class PropertiesTest extends Applications {
   @Test
   void defaultsAreThoseOfTheLibrary() {
     BalsaProperties defaults = new Binder(List.of()).bindOrCreate("balsa", BalsaProperties.class);
-    assertThat(defaults.node().toOptions(defaults.preset()))
+    assertThat(LibraryOptions.node(defaults.toSettings()))
         .isEqualTo(NodeOptions.builder().balanceLeaders(true).build());
-    assertThat(defaults.peer().limit(libraryOptions()))
+    assertThat(LibraryOptions.transport(defaults.toSettings(), libraryOptions()))
         .usingRecursiveComparison()
         .isEqualTo(libraryOptions());
     assertThat(defaults.wal().segmentBytes().toBytes()).isEqualTo(WalConfig.DEFAULT_SEGMENT_BYTES);
     assertThat(defaults.wal().spareSegments()).isEqualTo(WalConfig.DEFAULT_SPARE_SEGMENTS);
+  }
+
+  @Test
+  void theServerHasTheSamePropertiesAndDefaults() {
+    assertThat(PropertyNames.ALL)
+        .filteredOn(name -> Setting.named(name).isEmpty())
+        .allMatch(name -> name.matches("balsa.(enabled|probes|.*ssl-bundle)"));
+    Settings starter =
+        new Binder(List.of()).bindOrCreate("balsa", BalsaProperties.class).toSettings();
+    Settings server = new Settings(Map.of(PRESET, false));
+    for (Setting each : Setting.values()) {
+      assertThat(starter.find(each).filter(value -> !value.equals(List.of())))
+          .as(each.property())
+          .isEqualTo(server.find(each));
+    }
   }
 
   @Test
@@ -170,6 +189,8 @@ class PropertiesTest extends Applications {
     var source =
         new MapConfigurationPropertySource(
             Map.of(
+                "balsa.preset",
+                "true",
                 "balsa.node.repair",
                 "false",
                 "balsa.node.apply-threads",
@@ -177,7 +198,8 @@ class PropertiesTest extends Applications {
                 "balsa.node.state-check-interval",
                 "0"));
     assertThat(
-            new Binder(source).bindOrCreate("balsa", BalsaProperties.class).node().toOptions(true))
+            LibraryOptions.node(
+                new Binder(source).bindOrCreate("balsa", BalsaProperties.class).toSettings()))
         .isEqualTo(NodeOptions.builder().balanceLeaders(true).strict(true).build());
   }
 

@@ -5,9 +5,9 @@ import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.node.RaftHost;
-import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.service.TypedGroup;
 import dev.balsa.raft.testkit.FreePorts;
 import jakarta.servlet.Filter;
 import jakarta.servlet.FilterChain;
@@ -56,7 +56,7 @@ class WebTest extends Applications {
   }
 
   @RestController
-  record TotalController(TypedClient<Long, Long> client, RaftNode<?> node, Total machine) {
+  record TotalController(TypedClient<Long, Long> client, TypedGroup<Long, Long, Total> group) {
     @PostMapping("/total")
     long add(@RequestHeader("Idempotency-Key") String key, long amount) {
       return client.proposeOnce(key, amount).join().value();
@@ -64,7 +64,7 @@ class WebTest extends Applications {
 
     @GetMapping("/total")
     long total() {
-      return node.read(() -> machine.total).join();
+      return group.read(machine -> machine.total).join();
     }
   }
 

@@ -138,12 +138,7 @@ public final class LedgerMember implements Callable<Integer> {
             builder, founders.keySet(), "localhost:" + http, Duration.ofMillis(interestMillis))) {
       Runtime.getRuntime().addShutdownHook(new Thread(ledger::close));
       PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-      BalsaMetrics.of(ledger.host)
-          .transport(transport)
-          .wal(log)
-          .perGroup(true)
-          .build()
-          .bindTo(registry);
+      metrics(ledger, transport).wal(log).build().bindTo(registry);
       server.createContext("/", new HttpApi(ledger, registry));
       server.setExecutor(Executors.newFixedThreadPool(32));
       server.start();
@@ -151,6 +146,11 @@ public final class LedgerMember implements Callable<Integer> {
       ledger.terminated().join();
     }
     return 0;
+  }
+
+  /** The alerts for lost, blocked and stopped shards need {@code shards}. */
+  static BalsaMetrics.Builder metrics(Ledger ledger, NettyTransport transport) {
+    return BalsaMetrics.of(ledger.host).transport(transport).shards(ledger.shards).perGroup(true);
   }
 
   private HttpServer bindHttp() throws IOException {

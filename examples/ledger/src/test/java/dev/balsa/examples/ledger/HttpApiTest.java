@@ -4,12 +4,14 @@ package dev.balsa.examples.ledger;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.service.SessionLimits;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.logging.Logger;
+import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -208,6 +210,20 @@ class HttpApiTest {
     }
 
     assertThat(reply).startsWith("429");
+  }
+
+  @Test
+  void exportsTheMetricsOfEveryAlertExceptThoseOfTheRemotePort() throws Exception {
+    String alerts = Files.readString(Path.of("../integrations/micrometer/monitoring/alerts.yml"));
+    var needed =
+        Pattern.compile("balsa_(?!manual|known|remote)\\w+")
+            .matcher(alerts)
+            .results()
+            .map(name -> "\n" + name.group() + " ")
+            .toList();
+
+    assertThat(needed).contains("\nbalsa_shards_lost ");
+    assertThat(member.send("GET", "/metrics")).contains(needed);
   }
 
   @Test

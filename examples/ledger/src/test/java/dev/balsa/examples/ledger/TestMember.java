@@ -45,7 +45,7 @@ final class TestMember implements AutoCloseable {
             "127.0.0.1:" + server.getAddress().getPort(),
             Duration.ofDays(1));
     PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-    metrics = BalsaMetrics.of(ledger.host).transport(transport).perGroup(true).build();
+    metrics = LedgerMember.metrics(ledger, transport).build();
     metrics.bindTo(registry);
     server.createContext("/", new HttpApi(ledger, registry));
     server.start();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.spring;
+package dev.balsa.server.host;
 
-import static dev.balsa.spring.PropertyException.require;
+import static dev.balsa.server.settings.SettingException.require;
 
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupInfo;
@@ -10,6 +10,7 @@ import dev.balsa.raft.backup.RestoreResult;
 import dev.balsa.raft.node.RaftHostBuilder;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.spi.LogDirectory;
+import dev.balsa.server.settings.SettingException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -49,8 +50,10 @@ record StartupRestore(
           StandardOpenOption.CREATE,
           StandardOpenOption.TRUNCATE_EXISTING,
           StandardOpenOption.SYNC);
+    } catch (SettingException e) {
+      throw e;
     } catch (IOException | IllegalArgumentException e) {
-      throw new PropertyException(PROPERTY, e);
+      throw new SettingException(PROPERTY, e);
     }
   }
 
@@ -76,6 +79,9 @@ record StartupRestore(
   private Backup open(Path file) throws IOException {
     if (Files.isRegularFile(file) || Files.isDirectory(file)) {
       return Backup.open(file);
+    }
+    if (!Files.isDirectory(dataDirectory)) {
+      Files.createDirectories(dataDirectory);
     }
     try (InputStream pipe = Files.newInputStream(file)) {
       return Backup.open(pipe, dataDirectory, progress -> {});

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.spring;
+package dev.balsa.server.host;
 
 import dev.balsa.raft.diagnosis.Diagnosis;
 import dev.balsa.raft.diagnosis.HostReport;
@@ -25,17 +25,17 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Threads.</b> Safe for any thread; never blocks.
  */
 @NullMarked
-final class HostHealth {
+public final class HostHealth {
   private static final int MAX_LISTED = 10;
 
   /** Named as Boot's health statuses, whose classes differ between its versions. */
-  enum State {
+  public enum State {
     UP,
     OUT_OF_SERVICE,
     DOWN
   }
 
-  record Report(State state, Map<String, Object> details) {}
+  public record Report(State state, Map<String, Object> details) {}
 
   private final RaftHost host;
   private final RaftNode<?> main;
@@ -43,7 +43,8 @@ final class HostHealth {
   private final Readiness readiness;
 
   /** {@code main} is the only group, or the catalog of {@code shards}. */
-  HostHealth(RaftHost host, RaftNode<?> main, @Nullable Shards<?, ?, ?> shards, Duration patience) {
+  public HostHealth(
+      RaftHost host, RaftNode<?> main, @Nullable Shards<?, ?, ?> shards, Duration patience) {
     this.host = host;
     this.main = main;
     this.shards = shards;
@@ -65,15 +66,15 @@ final class HostHealth {
    * Whether only a restart can help. One failed shard does not count: the others still serve. Nor
    * does a halted group, whose entry can be skipped only while this process runs.
    */
-  boolean isBroken() {
+  public boolean isBroken() {
     return main.state() == NodeState.FAILED && main.haltedEntry().isEmpty();
   }
 
-  boolean isReady() {
+  public boolean isReady() {
     return readiness.isReady();
   }
 
-  Report report() {
+  public Report report() {
     List<RaftNode<?>> nodes = nodes();
     List<Long> failed = failed();
     List<Long> reopening = ids(nodes, RaftNode::isReopening);

@@ -3,13 +3,13 @@ package dev.balsa.spring;
 
 import dev.balsa.raft.netty.tls.Certificates;
 import dev.balsa.remote.RemoteClient;
-import dev.balsa.remote.RemoteServer;
+import dev.balsa.server.host.PortTls;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import javax.net.ssl.KeyManager;
-import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -25,26 +25,26 @@ import org.springframework.boot.ssl.SslBundles;
  * <p><b>Threads.</b> Any.
  */
 @NullMarked
-final class PortTls {
-  private static final Logger LOG = LoggerFactory.getLogger(PortTls.class);
+final class BundleTls implements PortTls {
+  private static final Logger LOG = LoggerFactory.getLogger(BundleTls.class);
 
   /** Building the managers of a bundle is too slow to repeat for each connection. */
-  private record Current(TlsBundle bundle, KeyManager keys, TrustManager trust) {}
+  private record Current(TlsBundle bundle, KeyManager keys, X509TrustManager trust) {}
 
   private record Peers(Certificates certificates, Path caFile) {}
 
   private final String name;
   private volatile Current current;
-  private @Nullable PortTls otherPort;
+  private @Nullable BundleTls otherPort;
   private @Nullable Peers peers;
 
-  private PortTls(String name, SslBundle bundle) throws GeneralSecurityException {
+  private BundleTls(String name, SslBundle bundle) throws GeneralSecurityException {
     this.name = name;
     this.current = read(name, bundle);
   }
 
-  static PortTls load(SslBundles bundles, String name) throws GeneralSecurityException {
-    PortTls tls = new PortTls(name, bundles.getBundle(name));
+  static BundleTls load(SslBundles bundles, String name) throws GeneralSecurityException {
+    BundleTls tls = new BundleTls(name, bundles.getBundle(name));
     bundles.addBundleUpdateHandler(name, tls::update);
     return tls;
   }
@@ -54,21 +54,21 @@ final class PortTls {
     return new Current(
         checked,
         bundle.getManagers().getKeyManagers()[0],
-        bundle.getManagers().getTrustManagers()[0]);
+        (X509TrustManager) bundle.getManagers().getTrustManagers()[0]);
   }
 
-  /** Returns whether the two ports trust different CAs. Updates that change this are refused. */
-  boolean separateFrom(PortTls other) {
-    setOtherPort(other);
-    other.setOtherPort(this);
-    return !current.bundle.sharesAuthorityWith(other.current.bundle);
-  }
-
-  private synchronized void setOtherPort(PortTls other) {
+  /** Refuses later updates that trust a CA of the other port. */
+  synchronized void keepSeparateFrom(BundleTls other) {
     otherPort = other;
   }
 
-  synchronized Certificates forPeers(Path caFile) throws GeneralSecurityException, IOException {
+  @Override
+  public synchronized Certificates forPeers(Path dataDirectory)
+      throws GeneralSecurityException, IOException {
+    if (!Files.isDirectory(dataDirectory)) {
+      Files.createDirectories(dataDirectory);
+    }
+    Path caFile = dataDirectory.resolve("peer-ca.pem");
     TlsBundle bundle = current.bundle;
     bundle.writeAuthorities(caFile);
     Certificates certificates =
@@ -77,8 +77,14 @@ final class PortTls {
     return certificates;
   }
 
-  void secure(RemoteServer.Builder server) {
-    server.reloadingTls(() -> current.keys, () -> current.trust);
+  @Override
+  public KeyManager keys() {
+    return current.keys;
+  }
+
+  @Override
+  public X509TrustManager trust() {
+    return current.trust;
   }
 
   void secure(RemoteClient.Builder client) {
@@ -89,8 +95,7 @@ final class PortTls {
   boolean trustsItself() {
     try {
       X509Certificate[] chain = current.bundle.chain().toArray(X509Certificate[]::new);
-      ((X509TrustManager) current.trust)
-          .checkClientTrusted(chain, chain[0].getPublicKey().getAlgorithm());
+      current.trust.checkClientTrusted(chain, chain[0].getPublicKey().getAlgorithm());
       return true;
     } catch (GeneralSecurityException e) {
       return false;
@@ -100,7 +105,7 @@ final class PortTls {
   private synchronized void update(SslBundle updated) {
     try {
       Current next = read(name, updated);
-      if (otherPort != null && next.bundle.sharesAuthorityWith(otherPort.current.bundle)) {
+      if (otherPort != null && PortTls.shareAuthority(next.trust, otherPort.trust())) {
         throw new IllegalArgumentException(
             "it trusts a CA of SSL bundle '"
                 + otherPort.name

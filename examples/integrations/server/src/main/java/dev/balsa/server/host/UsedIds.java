@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.spring;
+package dev.balsa.server.host;
 
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.spring;
+package dev.balsa.server.host;
 
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * <p><b>Threads.</b> One of its own, because lookups and questions block; none without pods.
  */
 @NullMarked
-final class PodAdmission implements AutoCloseable {
+public final class PodAdmission implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PodAdmission.class);
   private static final long INTERVAL_SECONDS = 2;
 
@@ -44,7 +44,7 @@ final class PodAdmission implements AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(PodAdmission::daemon);
 
   /** {@code main} is the only group, or the catalog of {@code shards}. */
-  PodAdmission(HostFactory host, RaftNode<?> main, @Nullable Shards<?, ?, ?> shards) {
+  public PodAdmission(HostFactory host, RaftNode<?> main, @Nullable Shards<?, ?, ?> shards) {
     this.transport = host.transport;
     this.main = main;
     this.shards = shards;

@@ -1,14 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.spring;
+package dev.balsa.server.host;
 
-import static dev.balsa.spring.PropertyException.naming;
-import static dev.balsa.spring.PropertyException.require;
+import static dev.balsa.server.settings.Setting.ID;
+import static dev.balsa.server.settings.Setting.JOIN;
+import static dev.balsa.server.settings.Setting.MEMBERS;
+import static dev.balsa.server.settings.Setting.NODE_REPAIR;
+import static dev.balsa.server.settings.Setting.PODS_ADDRESS;
+import static dev.balsa.server.settings.Setting.PODS_FOUNDERS;
+import static dev.balsa.server.settings.Setting.PODS_NAME;
+import static dev.balsa.server.settings.Setting.PODS_RETIRED_IDS;
+import static dev.balsa.server.settings.Setting.PRESET;
+import static dev.balsa.server.settings.SettingException.naming;
+import static dev.balsa.server.settings.SettingException.require;
 
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.Introduction;
 import dev.balsa.raft.spi.LogDirectory;
 import dev.balsa.raft.spi.Transport;
+import dev.balsa.server.settings.Settings;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
@@ -16,7 +26,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -43,38 +52,40 @@ final class Pod {
   /** A pod does not know the size of its set, so it tries this many beyond those that it knows. */
   static final int LOOKAHEAD = 4;
 
-  private final BalsaProperties.Pods settings;
+  private final Settings settings;
   private final String template;
   private final int ordinal;
+  private final int founderCount;
 
   /** Null unless {@code balsa.pods.address} is set. */
-  static @Nullable Pod of(BalsaProperties properties) {
-    String template = properties.pods().address();
+  static @Nullable Pod of(Settings settings) {
+    String template = settings.text(PODS_ADDRESS);
     if (template == null) {
       return null;
     }
     require(
-        properties.id() == null && properties.members().isEmpty() && properties.join().isEmpty(),
+        !settings.has(ID) && settings.list(MEMBERS).isEmpty() && settings.list(JOIN).isEmpty(),
         "balsa.pods.address",
         "replaces balsa.id, balsa.members and balsa.join; remove them");
     require(
-        Objects.requireNonNullElse(properties.node().repair(), properties.preset()),
+        settings.isOn(settings.has(NODE_REPAIR) ? NODE_REPAIR : PRESET),
         "balsa.pods.address",
         "needs balsa.preset=true or balsa.node.repair=true, so that an emptied pod can return");
-    return new Pod(properties.pods(), template);
+    return new Pod(settings, template);
   }
 
-  private Pod(BalsaProperties.Pods settings, String template) {
+  private Pod(Settings settings, String template) {
     this.settings = settings;
     this.template = template;
+    founderCount = settings.count(PODS_FOUNDERS);
     require(
         template.contains(ORDINAL),
         "balsa.pods.address",
         "'" + template + "' lacks {ordinal}; write it like jobs-{ordinal}.jobs.default.svc:7100");
     require(
-        settings.founders() >= 0 && settings.founders() < MAX_PODS,
+        founderCount >= 0 && founderCount < MAX_PODS,
         "balsa.pods.founders",
-        "must be 0 to 999, but is " + settings.founders());
+        "must be 0 to 999, but is " + founderCount);
     String name = naming("balsa.pods.name", () -> hostName(settings));
     Matcher parts = NAME.matcher(name);
     require(
@@ -93,8 +104,9 @@ final class Pod {
             .formatted(name, address(ordinal)));
   }
 
-  private static String hostName(BalsaProperties.Pods settings) throws IOException {
-    String name = settings.name() == null ? System.getenv("HOSTNAME") : settings.name();
+  private static String hostName(Settings settings) throws IOException {
+    String name =
+        settings.text(PODS_NAME) == null ? System.getenv("HOSTNAME") : settings.text(PODS_NAME);
     return name == null ? InetAddress.getLocalHost().getHostName() : name;
   }
 
@@ -104,7 +116,7 @@ final class Pod {
 
   long id(int pod) {
     long id = pod + 1L;
-    while (settings.retiredIds().contains(id)) {
+    while (settings.list(PODS_RETIRED_IDS).contains(Long.toString(id))) {
       id += MAX_PODS;
     }
     return id;
@@ -124,7 +136,7 @@ final class Pod {
 
   Members founders() {
     Map<Long, String> addresses = new TreeMap<>();
-    IntStream.range(0, settings.founders()).forEach(pod -> addresses.put(pod + 1L, address(pod)));
+    IntStream.range(0, founderCount).forEach(pod -> addresses.put(pod + 1L, address(pod)));
     return addresses.isEmpty() ? Members.none() : Members.of(addresses);
   }
 
@@ -140,12 +152,12 @@ final class Pod {
       Transport transport, LogDirectory log, Path directory, String token, boolean isRestoring)
       throws IOException {
     List<String> others =
-        IntStream.range(0, Math.max(ordinal + 1, settings.founders()) + LOOKAHEAD)
+        IntStream.range(0, Math.max(ordinal + 1, founderCount) + LOOKAHEAD)
             .filter(pod -> pod != ordinal)
             .mapToObj(this::address)
             .toList();
     Path note = directory.resolve("joined");
-    if (id() > settings.founders() || Files.exists(note)) {
+    if (id() > founderCount || Files.exists(note)) {
       return others;
     }
     if (log.withRepair().isFormatted()) {
@@ -170,7 +182,7 @@ final class Pod {
       Transport transport, String address, String token, boolean isRestoring) {
     try {
       Introduction answer = transport.ask(address);
-      return answer.addresses().keySet().stream().anyMatch(id -> id > settings.founders())
+      return answer.addresses().keySet().stream().anyMatch(id -> id > founderCount)
           || (!isRestoring && answer.clusterId() != founders().clusterId(token));
     } catch (IOException e) {
       LOG.debug("no answer from {}", address, e);

@@ -1,0 +1,251 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.server;
+
+import static dev.balsa.server.settings.Setting.MANAGEMENT_BIND;
+import static dev.balsa.server.settings.Setting.REMOTE_BIND;
+
+import dev.balsa.raft.netty.NettyTransport;
+import dev.balsa.raft.node.RaftHostBuilder;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.service.TypedGroup;
+import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.remote.Protocol;
+import dev.balsa.remote.QueryHandler;
+import dev.balsa.remote.RemoteServer;
+import dev.balsa.server.settings.Setting;
+import dev.balsa.server.settings.Settings;
+import dev.balsa.server.settings.SettingsReader;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * One member of a replicated service, assembled from settings: its log, its ports for peers and
+ * clients, TLS, probes and Prometheus metrics. It runs one group, with id 1.
+ *
+ * <pre>{@code
+ * public static void main(String[] args) {
+ *   BalsaServer.of(Locks.PROTOCOL, new Locks(), Locks::holder).run(args);
+ * }
+ * }</pre>
+ *
+ * <p>{@code --dev} starts a single member on loopback, and {@code --help} lists the settings.
+ *
+ * <p><b>Threads.</b> Safe for any thread.
+ *
+ * @param <C> the type of the commands
+ * @param <R> the type of their results
+ * @param <M> the type of the state machine
+ */
+@NullMarked
+public final class BalsaServer<C, R, M extends TypedMachine<C, R>> implements AutoCloseable {
+  private final RunningMember member;
+  private final TypedGroup<C, R, M> group;
+
+  private BalsaServer(RunningMember member, TypedGroup<C, R, M> group) {
+    this.member = member;
+    this.group = group;
+  }
+
+  /**
+   * A service that this process calls through {@link #group}. Its remote port serves only
+   * administration.
+   */
+  public static <C, R, M extends TypedMachine<C, R>> Builder<C, R, M> of(M machine) {
+    return new Builder<C, R, M>(machine, RemoteServer::forAdministration);
+  }
+
+  /** A service whose remote port also serves commands and queries. */
+  public static <C, R, Q, A, M extends TypedMachine<C, R>> Builder<C, R, M> of(
+      Protocol<C, R, Q, A> protocol, M machine, QueryHandler<M, Q, A> queries) {
+    Objects.requireNonNull(protocol, "protocol");
+    Objects.requireNonNull(queries, "queries");
+    return new Builder<C, R, M>(machine, node -> RemoteServer.of(protocol, node, machine, queries));
+  }
+
+  /** Proposes commands and reads the state, on any member. */
+  public TypedGroup<C, R, M> group() {
+    return group;
+  }
+
+  /**
+   * The {@code host:port} for remote clients and {@code balsa-admin}.
+   *
+   * @throws IllegalStateException if {@code remote.bind} is not set
+   */
+  public String remoteAddress() {
+    return member.remote.advertised().orElseThrow(() -> noPort(REMOTE_BIND));
+  }
+
+  /**
+   * The {@code host:port} of {@code /livez}, {@code /readyz} and {@code /metrics}.
+   *
+   * @throws IllegalStateException if {@code management.bind} is not set
+   */
+  public String managementAddress() {
+    return member.managementAddress().orElseThrow(() -> noPort(MANAGEMENT_BIND));
+  }
+
+  private static IllegalStateException noPort(Setting bind) {
+    return new IllegalStateException("this server has no such port; set " + bind.property());
+  }
+
+  /** The registry behind {@code /metrics}, to which the application may add its own meters. */
+  public MeterRegistry meters() {
+    return member.registry;
+  }
+
+  /** Whether this member has caught up and serves, as {@code /readyz} reports. Does not block. */
+  public boolean isReady() {
+    return member.isReady();
+  }
+
+  /**
+   * Completes when the host has stopped; exceptionally if it or its group has failed. A halted
+   * group does not complete it. Callbacks may block, and may call {@link #close}, which is still
+   * needed.
+   */
+  public CompletableFuture<Void> terminated() {
+    return member.terminated.copy();
+  }
+
+  /**
+   * Fails readiness, gives remote requests up to 5 s to finish, transfers leadership, and closes
+   * the log and all ports. It blocks, so do not call it from a callback of a command or a read.
+   */
+  @Override
+  public void close() {
+    member.close();
+  }
+
+  /**
+   * Starts one server. For one thread at a time.
+   *
+   * @param <C> the type of the commands
+   * @param <R> the type of their results
+   * @param <M> the type of the state machine
+   */
+  public static final class Builder<C, R, M extends TypedMachine<C, R>> {
+    private final M machine;
+    private final Function<RaftNode<Applied<R>>, RemoteServer.Builder> port;
+    private final Map<String, Object> defaults = new LinkedHashMap<>();
+    private final List<Consumer<RemoteServer.Builder>> remoteChanges = new ArrayList<>();
+    private Consumer<NettyTransport.Builder> transportChanges = unused -> {};
+    private Consumer<RaftHostBuilder> hostChanges = unused -> {};
+    private Consumer<BalsaServer<C, R, M>> onStart = unused -> {};
+    private boolean hasStarted;
+
+    private Builder(M machine, Function<RaftNode<Applied<R>>, RemoteServer.Builder> port) {
+      this.machine = Objects.requireNonNull(machine, "machine");
+      this.port = port;
+    }
+
+    /**
+     * Adds settings that every other source overrides, such as the service's {@code cluster-token}.
+     */
+    public Builder<C, R, M> defaults(Map<String, ?> settings) {
+      SettingsReader.entries(settings)
+          .forEach(entry -> defaults.put(entry.getKey(), entry.getValue()));
+      return this;
+    }
+
+    /** Changes the host after the settings are applied, for example to add a listener. */
+    public Builder<C, R, M> host(Consumer<RaftHostBuilder> changes) {
+      hostChanges = hostChanges.andThen(changes);
+      return this;
+    }
+
+    /** Changes the transport between members after the settings are applied. */
+    public Builder<C, R, M> transport(Consumer<NettyTransport.Builder> changes) {
+      transportChanges = transportChanges.andThen(changes);
+      return this;
+    }
+
+    /** Changes the remote port after the settings are applied, for example to set an authorizer. */
+    public Builder<C, R, M> remote(Consumer<RemoteServer.Builder> changes) {
+      remoteChanges.add(Objects.requireNonNull(changes, "changes"));
+      return this;
+    }
+
+    /**
+     * Runs an action on the starting thread once the ports are open, for example to start a web
+     * server that uses {@link BalsaServer#group}. There may be no leader yet. The action must
+     * return; if it throws, the start fails.
+     */
+    public Builder<C, R, M> onStart(Consumer<BalsaServer<C, R, M>> action) {
+      onStart = onStart.andThen(action);
+      return this;
+    }
+
+    /**
+     * Runs the server as the whole process. It reads the settings as {@link #start(String...)}
+     * does, and blocks. SIGTERM and Ctrl-C {@linkplain BalsaServer#close close} the server. It
+     * returns after {@code --help}, or once the server is closed.
+     *
+     * <p>A failure ends the process: with code 2 for a wrong setting, 5 if the peers refuse this
+     * member's directory for good, and otherwise 1.
+     */
+    @SuppressWarnings("SystemExitOutsideMain") // it is the body of main
+    public void run(String... arguments) {
+      int code = ServerProcess.run(this, arguments);
+      if (code != 0) {
+        System.exit(code);
+      }
+    }
+
+    /**
+     * Starts the server, without waiting for a leader. Settings come from the properties file that
+     * {@code --config} names, then from {@code BALSA_*} environment variables, then from arguments
+     * such as {@code --data-dir=/var/lib/locks}. It handles no signals and never ends the process.
+     *
+     * @throws IllegalArgumentException naming a setting that is unknown, missing or wrong
+     * @throws IOException if the log cannot be opened, or no member of {@code join} answers
+     */
+    public BalsaServer<C, R, M> start(String... arguments) throws IOException {
+      return open(
+          SettingsReader.read(defaults, System.getenv(), SettingsReader.arguments(arguments)));
+    }
+
+    /**
+     * As {@link #start(String...)}, from a map or {@code Properties}, and without the environment.
+     * Values are read as text, so {@code Map.of("id", 1, "data-dir", path)} works.
+     */
+    public BalsaServer<C, R, M> start(Map<?, ?> settings) throws IOException {
+      return open(SettingsReader.read(defaults, Map.of(), SettingsReader.entries(settings)));
+    }
+
+    private BalsaServer<C, R, M> open(Settings settings) throws IOException {
+      // The log would be applied on top of the state that the machine already has.
+      if (hasStarted) {
+        throw new IllegalStateException(
+            "this state machine has already run; call BalsaServer.of with a new one");
+      }
+      RunningMember member =
+          new RunningMember(settings, transportChanges, hostChanges, remoteChanges);
+      try {
+        RaftNode<Applied<R>> node =
+            member.start(
+                machine,
+                started -> {
+                  hasStarted = true;
+                  return port.apply(started);
+                });
+        var server = new BalsaServer<C, R, M>(member, TypedGroup.<C, R, M>of(node, machine));
+        onStart.accept(server);
+        return server;
+      } catch (Throwable e) {
+        member.close();
+        throw e;
+      }
+    }
+  }
+}

@@ -1,0 +1,255 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.server;
+
+import static dev.balsa.server.settings.Setting.ID;
+import static dev.balsa.server.settings.Setting.IMPORT_FROM;
+import static dev.balsa.server.settings.Setting.MANAGEMENT_BIND;
+import static dev.balsa.server.settings.Setting.PODS_ADDRESS;
+import static dev.balsa.server.settings.Setting.REMOTE_BIND;
+import static dev.balsa.server.settings.SettingException.require;
+
+import dev.balsa.micrometer.BalsaMetrics;
+import dev.balsa.raft.diagnosis.Readiness;
+import dev.balsa.raft.netty.NettyTransport;
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftHostBuilder;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.spi.DurableStateMachine;
+import dev.balsa.remote.RemoteServer;
+import dev.balsa.server.host.HostFactory;
+import dev.balsa.server.host.HostHealth;
+import dev.balsa.server.host.PodAdmission;
+import dev.balsa.server.host.PortSecurity;
+import dev.balsa.server.host.RemoteFactory;
+import dev.balsa.server.settings.ListenAddress;
+import dev.balsa.server.settings.SettingException;
+import dev.balsa.server.settings.Settings;
+import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
+import io.micrometer.core.instrument.binder.system.UptimeMetrics;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Opens the parts of a server in order, and closes them in reverse.
+ *
+ * <p><b>Threads.</b> One thread starts it; after that, any.
+ */
+@NullMarked
+final class RunningMember implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(RunningMember.class);
+
+  final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+  final CompletableFuture<Void> terminated = new CompletableFuture<>();
+  final HostFactory factory;
+  final RemoteFactory remote;
+  private final Settings settings;
+  private final PortSecurity peerSecurity;
+  private final PortSecurity remoteSecurity;
+  private final Deque<AutoCloseable> opened = new ArrayDeque<>();
+  private volatile @Nullable String managementAddress;
+  private volatile @Nullable HostHealth health;
+  private volatile boolean isClosing;
+
+  /** Checks the settings, and writes nothing. */
+  RunningMember(
+      Settings settings,
+      Consumer<NettyTransport.Builder> transportChanges,
+      Consumer<RaftHostBuilder> hostChanges,
+      List<Consumer<RemoteServer.Builder>> remoteChanges) {
+    this.settings = settings;
+    require(
+        settings.has(ID) || settings.has(PODS_ADDRESS),
+        "balsa.id",
+        "is not set. A member needs --id, --data-dir, and --members or --join; to try the service on this machine, pass --dev");
+    peerSecurity = PemTls.ofPeerPort(settings);
+    remoteSecurity = PemTls.ofRemotePort(settings);
+    factory =
+        new HostFactory(
+            settings, peerSecurity, transportChanges, hostChanges.andThen(this::checkSizes));
+    remote = new RemoteFactory(settings, factory, remoteSecurity, remoteChanges);
+    factory.layout().requireNoOtherLog();
+  }
+
+  /** On the options as the application has changed them. */
+  private void checkSizes(RaftHostBuilder host) {
+    host.options(options -> factory.checkSizes(options.build()));
+  }
+
+  /** The caller closes this if it throws. */
+  <R> RaftNode<Applied<R>> start(
+      TypedMachine<?, R> machine, Function<RaftNode<Applied<R>>, RemoteServer.Builder> port)
+      throws IOException {
+    factory.layout().requirePlaceFor(machine);
+    require(
+        !settings.has(IMPORT_FROM) || machine instanceof DurableStateMachine<?>,
+        IMPORT_FROM.property(),
+        "needs a state machine with a database, such as a JdbcMachine");
+    opened.push(registry::close);
+    // First, so that liveness passes during a long restore or replay.
+    openManagementPort();
+    requireFreePorts();
+    RaftHost host = factory.start(false);
+    opened.push(host);
+    RaftNode<Applied<R>> node = factory.startGroup(host, machine);
+    opened.push(new PodAdmission(factory, node, null));
+
+    BalsaMetrics metrics = factory.metrics(host).build();
+    opened.push(metrics);
+    RemoteServer server = remote.start(port.apply(node));
+    if (server == null) {
+      LOG.warn(
+          "balsa.remote.bind is not set, so neither remote clients nor balsa-admin can reach this member");
+    } else {
+      opened.push(server);
+      metrics.include(server::visitMetrics);
+      remote.advertiseIn(node);
+    }
+    metrics.bindTo(registry);
+    new JvmMemoryMetrics().bindTo(registry);
+    new UptimeMetrics().bindTo(registry);
+
+    health = new HostHealth(host, node, null, Readiness.PATIENCE);
+    supervise(node);
+    LOG.info(
+        "member {} has started in {}; peer port {}, remote port {}, management port {}",
+        host.self().id(),
+        factory.layout().root().toAbsolutePath(),
+        factory.bind(),
+        remote.advertised().orElse("none"),
+        managementAddress().orElse("none"));
+    return node;
+  }
+
+  private void openManagementPort() {
+    String bind = settings.text(MANAGEMENT_BIND);
+    if (bind == null) {
+      return;
+    }
+    String property = MANAGEMENT_BIND.property();
+    try {
+      ManagementPort port =
+          new ManagementPort(
+              ListenAddress.resolve(property, bind), this::isLive, this::isReady, registry::scrape);
+      opened.push(port);
+      managementAddress = bind.substring(0, bind.lastIndexOf(':') + 1) + port.port();
+    } catch (IOException e) {
+      throw cannotListen(property, bind, e);
+    }
+  }
+
+  /**
+   * A new log stores a hash of the founders' addresses, so a wrong port must be found before it
+   * exists.
+   */
+  private void requireFreePorts() throws IOException {
+    try (ServerSocket peer = new ServerSocket();
+        ServerSocket clients = new ServerSocket()) {
+      bind(peer, factory.bindProperty(), factory.bind());
+      String address = settings.text(REMOTE_BIND);
+      if (address != null) {
+        bind(clients, REMOTE_BIND.property(), address);
+      }
+    }
+  }
+
+  private static void bind(ServerSocket socket, String property, String address) {
+    try {
+      socket.bind(ListenAddress.resolve(property, address));
+    } catch (IOException e) {
+      throw cannotListen(property, address, e);
+    }
+  }
+
+  private static SettingException cannotListen(String property, String address, IOException cause) {
+    return new SettingException(
+        property,
+        "cannot listen on %s (%s); choose a free port on an address of this machine"
+            .formatted(address, cause.getMessage()));
+  }
+
+  private void supervise(RaftNode<?> node) {
+    ScheduledExecutorService timer =
+        Executors.newSingleThreadScheduledExecutor(task -> new Thread(task, "balsa-server"));
+    opened.push(timer::shutdown);
+    var unusedCheck =
+        timer.scheduleWithFixedDelay(
+            () -> PemTls.warnOfSharedAuthority(peerSecurity, remoteSecurity),
+            1,
+            1,
+            TimeUnit.MINUTES);
+    var unusedWatch =
+        timer.scheduleWithFixedDelay(() -> maybeReportFailure(node), 1, 1, TimeUnit.SECONDS);
+    endWith(node.host().terminated());
+  }
+
+  /**
+   * The host outlives its only group. Polled, because a node's future may also fail for a halt,
+   * which must keep the process running.
+   */
+  private void maybeReportFailure(RaftNode<?> node) {
+    if (!terminated.isDone() && !isLive()) {
+      CompletableFuture<Void> end = node.terminated();
+      if (end.isDone() && node.haltedEntry().isEmpty()) {
+        endWith(end);
+      }
+    }
+  }
+
+  /** On a thread of its own, so that a callback may close the server or end the process. */
+  private void endWith(CompletableFuture<Void> end) {
+    var unused =
+        end.whenCompleteAsync(
+            (done, failure) -> {
+              if (failure == null) {
+                terminated.complete(null);
+              } else {
+                terminated.completeExceptionally(failure);
+              }
+            },
+            task -> new Thread(task, "balsa-terminated").start());
+  }
+
+  Optional<String> managementAddress() {
+    return Optional.ofNullable(managementAddress);
+  }
+
+  boolean isLive() {
+    HostHealth started = health;
+    return started == null || !started.isBroken();
+  }
+
+  boolean isReady() {
+    HostHealth started = health;
+    return !isClosing && started != null && started.isReady();
+  }
+
+  @Override
+  public synchronized void close() {
+    isClosing = true;
+    while (!opened.isEmpty()) {
+      try {
+        opened.pop().close();
+      } catch (Exception e) {
+        LOG.warn("a part of the server did not close; closing the others", e);
+      }
+    }
+  }
+}

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.server;
+
+import dev.balsa.raft.node.PeerRefusalException;
+import dev.balsa.server.settings.Setting;
+import dev.balsa.server.settings.SettingException;
+import java.io.IOException;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletionException;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** What a server does as the owner of its process: help, signals and the exit code. */
+@NullMarked
+final class ServerProcess {
+  private static final Logger LOG = LoggerFactory.getLogger(ServerProcess.class);
+  private static final int FAILED = 1;
+  private static final int WRONG_SETTING = 2;
+  private static final int REFUSED_BY_PEERS = 5;
+
+  private static final String USAGE =
+      """
+      Runs one member of a replicated service.
+
+        To try it:   --dev
+        To found:    --id=1 --data-dir=DIR --members=1=HOST:PORT,2=HOST:PORT,3=HOST:PORT
+        To join:     --id=4 --data-dir=DIR --join=HOST:PORT --peer.bind=HOST:PORT
+
+      Each setting is read from the file (balsa.data-dir=DIR), then from the environment
+      (BALSA_DATA_DIR), then from the arguments. The last one counts. Defaults follow the = sign.
+      """;
+
+  private ServerProcess() {}
+
+  /** Blocks until the server has stopped, and returns the exit code. */
+  static int run(BalsaServer.Builder<?, ?, ?> builder, String[] arguments) {
+    if (Stream.of(arguments).anyMatch(Set.of("--help", "-h")::contains)) {
+      System.out.println(USAGE);
+      System.out.print(Setting.help());
+      return 0;
+    }
+    for (String name : System.getProperties().stringPropertyNames()) {
+      if (name.startsWith("balsa.") && Setting.named(name).isPresent()) {
+        LOG.warn("ignoring the system property {}; pass --{} to the program instead", name, name);
+      }
+    }
+    try (var server = builder.start(arguments)) {
+      Runtime.getRuntime().addShutdownHook(new Thread(server::close, "balsa-shutdown"));
+      server.terminated().join();
+      return 0;
+    } catch (SettingException e) {
+      System.err.println(e.getMessage());
+      return WRONG_SETTING;
+    } catch (IOException | RuntimeException e) {
+      return report(
+          e instanceof CompletionException ? Objects.requireNonNullElse(e.getCause(), e) : e);
+    }
+  }
+
+  /** Also on standard error, because the application's logging may be off or buffered. */
+  private static int report(Throwable failure) {
+    if (failure instanceof IOException) {
+      LOG.debug("the member has failed", failure);
+    } else {
+      LOG.error("the member has failed", failure);
+    }
+    System.err.println(
+        "the member has stopped: " + Objects.requireNonNullElse(failure.getMessage(), failure));
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof PeerRefusalException refusal && !refusal.isRepairedByRestart()) {
+        return REFUSED_BY_PEERS;
+      }
+    }
+    return FAILED;
+  }
+}

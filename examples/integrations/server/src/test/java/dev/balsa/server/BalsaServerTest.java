@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.server;
+
+import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static dev.balsa.raft.waiting.Waits.DEADLINE;
+import static dev.balsa.raft.waiting.Waits.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.balsa.raft.backup.BackupWriter;
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.netty.NettyTransport;
+import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.service.TypedGroup;
+import dev.balsa.raft.testkit.FreePorts;
+import dev.balsa.raft.wal.Wal;
+import dev.balsa.raft.wal.WalConfig;
+import dev.balsa.remote.RemoteClient;
+import dev.balsa.server.settings.SettingException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class BalsaServerTest extends Servers {
+  @Test
+  void servesBothKindsOfCallerAndKeepsItsState() throws Exception {
+    var first = startReady("--dev");
+    first.group().proposeOnce("a", 5L).get();
+    try (var client =
+        RemoteClient.builder(first.remoteAddress()).timeout(DEADLINE).build(Total.PROTOCOL)) {
+      assertThat(client.query(0L).get()).isEqualTo(5);
+    }
+    assertThat(http(first, "/readyz").getResponseCode()).isEqualTo(200);
+    assertThat(http(first, "/other").getResponseCode()).isEqualTo(404);
+    var post = http(first, "/livez");
+    post.setRequestMethod("POST");
+    assertThat(post.getResponseCode()).isEqualTo(405);
+    first.close();
+    first.terminated().get();
+    assertThat(first.isReady()).isFalse();
+
+    var builder = BalsaServer.of(new Total());
+    var settings =
+        Map.of("id", 1, "data-dir", data(), "members", "1=127.0.0.1:0", "wal.segment-bytes", "1MB");
+    try (var second = builder.start(settings)) {
+      assertThat(total(second)).isEqualTo(5);
+    }
+    assertThatThrownBy(() -> builder.start(settings)).hasMessageContaining("has already run");
+  }
+
+  @Test
+  void exportsTheMetricsOfEveryAlertForOneGroup() throws Exception {
+    String alerts = Files.readString(Path.of("../micrometer/monitoring/alerts.yml"));
+    List<String> needed =
+        Pattern.compile("balsa_(?!manual|known|shard)\\w+")
+            .matcher(alerts)
+            .results()
+            .map(MatchResult::group)
+            .toList();
+    try (InputStream body = http(startReady(), "/metrics").getInputStream()) {
+      List<String> exported =
+          new String(body.readAllBytes(), StandardCharsets.UTF_8)
+              .lines()
+              .map(line -> line.replaceFirst("[ {].*", ""))
+              .toList();
+      assertThat(needed).contains("balsa_remote_denied_total").isSubsetOf(exported);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "--id=|pass --dev",
+        "--id=2|2 is not in balsa.members",
+        "--data-dir=|balsa.data-dir: is not set",
+        "--data-dir=~/data|write the plain path",
+        "--members=|set either",
+        "--memebrs=x|did you mean balsa.members?",
+        "--node.tick=5|is not a duration",
+        "--node.loops=0|balsa.node.loops:",
+        "--node.max-command-bytes=32MB|balsa.peer.max-frame-bytes:",
+        "--wal.segment-bytes=1000000|multiple of 4KB",
+        "--peer.bind=0.0.0.0:7|set balsa.peer.cert-file, key-file and ca-file, or balsa.peer.plaintext=true",
+        "--remote.bind=0.0.0.0:7 --remote.advertise=127.0.0.1:7|balsa.remote.plaintext=true",
+        "--peer.cert-file=a --peer.key-file=b|balsa.peer.ca-file: is not set",
+        "--remote.admins=ops|needs balsa.remote.cert-file",
+        "--remote.max-requests=0|must be 1 to",
+        "--management.bind=7400|must be host:port",
+        "--restore-from=absent.tar|does not exist",
+        "--restore-from=pom.xml|balsa.restore-from:",
+        "--import-from=pom.xml|balsa.import-from: needs a state machine with a database",
+        "--dev --join=127.0.0.1:7|runs a single member",
+        "--dev --remote.bind=0.0.0.0:7|runs only on loopback"
+      })
+  void aWrongSettingIsNamedAndWritesNothing(String arguments, String message) {
+    assertThatThrownBy(() -> start(arguments.split(" ", -1)))
+        .isInstanceOf(SettingException.class)
+        .hasMessageContaining(message);
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"peer.bind", "remote.bind", "management.bind"})
+  void aPortInUseWritesNothing(String name) throws Exception {
+    try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      assertThatThrownBy(() -> start("--" + name + "=127.0.0.1:" + taken.getLocalPort()))
+          .hasMessageStartingWith("balsa." + name + ": cannot listen");
+    }
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  void opensABuildersLogInPlaceAndNeverFoundsBesideIt() throws Exception {
+    String address = FreePorts.address();
+    Total machine = new Total();
+    try (var node =
+        RaftNode.<Applied<Long>>builder()
+            .self(1)
+            .storage(Wal.in(WalConfig.of(data()).withSegmentBytes(1 << 20)))
+            .transport(NettyTransport.builder().bind(address).build())
+            .stateMachine(machine)
+            .bootstrap(Members.of("1=" + address), "old")
+            .preset()
+            .start()) {
+      awaitSettled(List.of(node));
+      TypedGroup.of(node, machine).proposeOnce("a", 7L).get();
+    }
+    try (var server = startReady("--members=1=" + address)) {
+      assertThat(total(server)).isEqualTo(7);
+    }
+    assertThat(data().resolve("wal")).doesNotExist();
+    assertThatThrownBy(() -> start("--data-dir=" + directory))
+        .hasMessageContaining("but " + data() + " has one");
+
+    try (var segments = Files.newDirectoryStream(data(), "*.wal")) {
+      for (Path segment : segments) {
+        Files.delete(segment);
+      }
+    }
+    assertThatThrownBy(() -> start("--node.repair=false")).hasMessageContaining("are gone");
+    Files.createFile(Files.createDirectory(data().resolve("wal")).resolve("member.state"));
+    assertThatThrownBy(this::start).hasMessageContaining("find out which one is current");
+  }
+
+  @Test
+  void aJoinerIsReadyOnceAddedAndABackupFoundsANewCluster() throws Exception {
+    String seed = FreePorts.address();
+    String address = FreePorts.address();
+    var first = startReady("--members=1=" + seed);
+    first.group().proposeOnce("a", 3L).get();
+    Path backup = directory.resolve("backup.tar");
+    first.group().node().backup(BackupWriter.to(backup));
+
+    var second =
+        start(
+            "--id=2",
+            "--data-dir=" + directory.resolve("2"),
+            "--members=",
+            "--join=" + seed,
+            "--peer.bind=" + address);
+    assertThat(http(second, "/readyz").getResponseCode()).isEqualTo(503);
+    first
+        .group()
+        .node()
+        .changeMembership(
+            MembershipChange.none().addLearner(Member.of(2, address).withAutoPromote()))
+        .get();
+    await(second::isReady);
+    assertThat(total(second)).isEqualTo(3);
+
+    var restored =
+        start(
+            "--data-dir=" + directory.resolve("3"),
+            "--restore-from=" + backup,
+            "--cluster-token=restore-1");
+    assertThat(total(restored)).isEqualTo(3);
+  }
+
+  @Test
+  void aHaltedGroupStaysLiveSoThatItsEntryCanBeSkipped() throws Exception {
+    var server = startReady();
+    var unused = server.group().propose(Total.HALTS_GROUP);
+    await(() -> server.group().node().haltedEntry().isPresent());
+    assertThat(http(server, "/readyz").getResponseCode()).isEqualTo(503);
+    assertThat(http(server, "/livez").getResponseCode()).isEqualTo(200);
+    assertThat(server.terminated()).isNotDone();
+  }
+
+  @Test
+  void aFailedHostIsNotLive() throws Exception {
+    var server = startReady();
+    var unused = server.group().propose(Total.ENDS_HOST);
+    assertThatThrownBy(server.terminated()::get).hasStackTraceContaining("injected");
+    assertThat(http(server, "/livez").getResponseCode()).isEqualTo(503);
+  }
+
+  @Test
+  void aSnapshotThatCannotBeLoadedEndsTheProcess() throws Exception {
+    try (var server = startReady()) {
+      server.group().proposeOnce("a", 1L).get();
+      server.group().node().takeSnapshot().get();
+    }
+    Total broken =
+        new Total() {
+          @Override
+          protected void restoreState(Long state) {
+            throw new IllegalStateException("injected");
+          }
+        };
+    assertThat(ServerProcess.run(BalsaServer.of(broken), soleMember("--wal.segment-bytes=1MB")))
+        .isEqualTo(1);
+    assertThat(ServerProcess.run(Total.server(), soleMember("--id=x"))).isEqualTo(2);
+  }
+}
