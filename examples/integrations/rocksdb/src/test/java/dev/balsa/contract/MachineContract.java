@@ -369,6 +369,7 @@ public abstract class MachineContract<
                 chance ->
                     new Visit("u" + chance.below(5), Duration.ofMillis(chance.between(1, 900))))
             .query(machine -> machine.visits("u1"))
+            .failOnWarnings()
             .duration(Duration.ofSeconds(5))
             .seeds(Integer.getInteger("seeds", 1))
             .check();

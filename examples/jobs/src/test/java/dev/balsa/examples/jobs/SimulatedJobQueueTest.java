@@ -127,12 +127,12 @@ class SimulatedJobQueueTest {
     hosts.setLevel(level);
   }
 
-  /** The first example of docs/3-build/simulation.md. */
   @Test
   void theQueueAgreesWithItsRunWithoutFaults() {
     SimulationReport report =
         Simulation.of(JobQueue::new, Jobs.PROTOCOL.commands(), this::anyCommand)
             .query(queue -> queue.count(Jobs.State.WAITING))
+            .failOnWarnings()
             .seeds(2)
             .check();
 
@@ -147,7 +147,7 @@ class SimulatedJobQueueTest {
         : new Jobs.Take(Duration.ofSeconds(1));
   }
 
-  /** The model of docs/3-build/simulation.md. */
+  /** The model of docs/5-reference/simulator.md. */
   @Test
   void noJobIsLostOrSubmittedTwice() {
     SimulationReport report =

@@ -77,7 +77,7 @@ class OutboxTest {
             return super.oldestChanges();
           }
         };
-    try (var test = TestMachine.start(Command.CODEC, () -> stock)) {
+    try (var test = TestMachine.start(Command.CODEC, () -> stock).failOnWarnings()) {
       Relay.attach(test.node(), stock, this::send);
       long first = test.applyOnce("key", new Add("nails", 5)).value();
       assertThat(arrived).containsExactly(first);
@@ -97,7 +97,7 @@ class OutboxTest {
 
   @Test
   void anOutageFillsTheOutboxToItsLimitAndLosesNothing() {
-    try (var test = TestMachine.start(Command.CODEC, Stock::new)) {
+    try (var test = TestMachine.start(Command.CODEC, Stock::new).failOnWarnings()) {
       isDown = true;
       Relay.attach(test.node(), test.read(stock -> stock), this::send);
       List<CompletableFuture<Long>> ids = new ArrayList<>();
@@ -124,7 +124,7 @@ class OutboxTest {
 
   @Test
   void aChangeDuringADeliveryFollowsIt() {
-    try (var test = TestMachine.start(Command.CODEC, Stock::new)) {
+    try (var test = TestMachine.start(Command.CODEC, Stock::new).failOnWarnings()) {
       CompletableFuture<Void> reply = new CompletableFuture<>();
       Relay.attach(
           test.node(), test.read(stock -> stock), changes -> send(changes).thenCompose(x -> reply));

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /** The rules that the tutorial's {@link LocksTest} leaves out. */
 class LockRulesTest {
   private final TestMachine<Command, Long, Locks> machine =
-      TestMachine.startWithTwin(Locks.PROTOCOL.commands(), Locks::new);
+      TestMachine.startWithTwin(Locks.PROTOCOL.commands(), Locks::new).failOnWarnings();
 
   @AfterEach
   void close() {
@@ -86,7 +86,7 @@ class LockRulesTest {
 
   @Test
   void ticketsAreBounded() {
-    try (var plain = TestMachine.start(Locks.PROTOCOL.commands(), Locks::new)) {
+    try (var plain = TestMachine.start(Locks.PROTOCOL.commands(), Locks::new).failOnWarnings()) {
       for (int i = 0; i < 1000; i++) {
         plain.apply(new Acquire("client-" + i, "printer", 10));
       }

@@ -11,7 +11,8 @@ import org.junit.jupiter.api.*;
 class LocksTest {
   @Test
   void deadHolderPassesTheLockOn() {
-    try (var machine = TestMachine.startWithTwin(Locks.PROTOCOL.commands(), Locks::new)) {
+    try (var machine =
+        TestMachine.startWithTwin(Locks.PROTOCOL.commands(), Locks::new).failOnWarnings()) {
       machine.apply(new Locks.Acquire("zoe", "printer", 10));
       long next = machine.apply(new Locks.Acquire("max", "printer", 60));
       machine.apply(new Locks.Acquire("amy", "printer", 60));
@@ -25,6 +26,7 @@ class LocksTest {
   void survivesFaults() {
     Simulation.of(Locks::new, Locks.PROTOCOL.commands(), LocksTest::anyCommand)
         .query(locks -> locks.holder("printer"))
+        .failOnWarnings()
         .seeds(2)
         .check();
   }

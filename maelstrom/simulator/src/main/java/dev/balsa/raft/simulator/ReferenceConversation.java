@@ -12,6 +12,8 @@ import dev.balsa.raft.simulator.client.Rejection;
 import dev.balsa.raft.simulator.cluster.Rollout;
 import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.coverage.Check;
+import dev.balsa.raft.simulator.search.MachineSpec;
+import dev.balsa.raft.simulator.search.OutcomeCounts;
 import dev.balsa.raft.simulator.service.CallLedger;
 import dev.balsa.raft.simulator.service.Conversation;
 import dev.balsa.raft.simulator.service.Instance;
@@ -56,21 +58,28 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
   private final Verdict verdict = new Verdict(this::onViolation);
   private final ReferenceCheck<R, M> reference;
   private final CallLedger ledger;
+  private final OutcomeCounts outcomes;
+  private final Timeline timeline;
   private @Nullable World<Applied<R>> world;
   private boolean hasComparedStates;
 
   ReferenceConversation(
-      Supplier<? extends M> machines,
+      MachineSpec<R, M> spec,
       @Nullable Supplier<? extends TypedMachine<?, ?>> olderMachines,
       Codec<C> codec,
       Function<Chance, ? extends C> generator,
       List<TypedSimulation.Query<? super M>> queries,
-      Rollout<Applied<R>> rollout) {
+      Rollout<Applied<R>> rollout,
+      OutcomeCounts outcomes) {
     this.codec = codec;
     this.generator = generator;
     this.queries = queries;
     this.rollout = rollout;
-    this.reference = new ReferenceCheck<>(machines, olderMachines, verdict);
+    this.reference =
+        new ReferenceCheck<>(
+            spec.machines(), olderMachines, spec.rules(), spec.warnings(), verdict);
+    this.outcomes = outcomes;
+    this.timeline = new Timeline(reference.machine());
     this.ledger = new CallLedger(verdict);
   }
 
@@ -78,6 +87,19 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
   void begin(World<Applied<R>> started) {
     world = started;
     rollout.begin(started);
+  }
+
+  Timeline timeline() {
+    return timeline;
+  }
+
+  private long nowNanos() {
+    return world == null ? 0 : world.scheduler().now();
+  }
+
+  @Override
+  public void onFailed(long index, byte[] entry) {
+    timeline.onApplied(index, entry, nowNanos(), null);
   }
 
   private void onViolation(Property property, String detail) {
@@ -113,6 +135,7 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
   public void onResult(ObservedStateMachine<Applied<R>> member, byte[] entry, Applied<R> result) {
     try {
       Outcome outcome = Outcome.of(member.delegate(), result);
+      timeline.onApplied(member.lastApplied(), entry, nowNanos(), outcome);
       boolean isOlder = rollout.isOlder(member.delegate());
       reference.onApplied(member, isOlder, entry, outcome);
       ledger.onApplied(entry, outcome, !isOlder && reference.isAtNewestVersion());
@@ -163,7 +186,7 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
   public List<String> checks() {
     List<String> marks = new ArrayList<>();
     marks.add(Check.REFERENCE.made());
-    marks.add(Check.MODEL.missed());
+    marks.add(reference.hasInvariants() ? Check.INVARIANTS.made() : Check.MODEL.missed());
     marks.add(Check.QUERIES.madeIf(reference.hasReadings()));
     marks.add(Check.STATES.madeIf(hasComparedStates));
     if (reference.hasTwin()) {
@@ -231,6 +254,8 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
         return;
       }
       if (answer != null) {
+        outcomes.add(
+            command, answer.output() instanceof Rejection rejected ? rejected.code() : null);
         call.onAcknowledged(
             () ->
                 answer.output() instanceof Rejection rejection

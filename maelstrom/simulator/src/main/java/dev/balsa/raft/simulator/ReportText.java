@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator;
 
 import dev.balsa.raft.simulator.coverage.Check;
 import dev.balsa.raft.simulator.nemesis.FaultKind;
+import dev.balsa.raft.simulator.search.OutcomeCounts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -23,9 +24,11 @@ final class ReportText {
   static String of(SimulationReport report) {
     ReportText text = new ReportText(report);
     text.addFigures();
+    text.addOutcomes();
     text.addChecks();
     text.addExcuses();
     text.addMissingFaults();
+    report.warnings().forEach(warning -> text.add("Warning: %s", warning));
     return String.join("\n", text.lines);
   }
 
@@ -57,6 +60,18 @@ final class ReportText {
           "Too little happened: a seed needs %d answers and a change of leader; run longer seeds",
           SeedResult.MIN_OPERATIONS);
     }
+  }
+
+  private void addOutcomes() {
+    List<String> unsent = new ArrayList<>();
+    for (var type : report.outcomes().entrySet()) {
+      if (type.getValue().isEmpty()) {
+        unsent.add(type.getKey());
+      } else {
+        add("%s: %s", type.getKey(), OutcomeCounts.text(type.getValue()));
+      }
+    }
+    addList("Commands that never ran: ", unsent);
   }
 
   private void addChecks() {

@@ -203,6 +203,21 @@ public final class Simulation<R> {
     return this;
   }
 
+  long firstSeed() {
+    return firstSeed;
+  }
+
+  /** A copy that runs a seed with only these of its faults, and without a trace. */
+  Simulation<R> withOnly(List<String> strikes) {
+    Simulation<R> copy = new Simulation<>(machines);
+    copy.hasPreset = hasPreset;
+    return copy.members(members)
+        .clients(clients)
+        .duration(duration)
+        .digestEvery(digestEvery)
+        .faults(faults.only(strikes.toArray(String[]::new)));
+  }
+
   private static void require(boolean holds, String rule) {
     if (!holds) {
       throw new IllegalArgumentException(rule);
@@ -351,10 +366,15 @@ public final class Simulation<R> {
    * @return the file
    */
   public static Path write(SeedResult result) throws IOException {
+    return write(result, "");
+  }
+
+  static Path write(SeedResult result, String preface) throws IOException {
     Path file = DIRECTORY.resolve(result.seed() + ".txt");
     Files.createDirectories(DIRECTORY);
     String strikes = String.join("\n", result.strikes());
-    Files.writeString(file, result.violation() + "\n\n" + strikes + "\n\n" + result.lastEvents());
+    Files.writeString(
+        file, preface + result.violation() + "\n\n" + strikes + "\n\n" + result.lastEvents());
     if (result.picture() != null) {
       Files.writeString(picture(result), result.picture());
     }

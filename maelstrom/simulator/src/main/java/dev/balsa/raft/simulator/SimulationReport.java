@@ -28,6 +28,9 @@ import java.util.TreeMap;
  * @param marks in how many seeds each rare situation came about
  * @param uncheckedRejections rejections that were not compared with a prediction, because the model
  *     is not a {@link RejectingModel}
+ * @param outcomes for a {@link TypedSimulation}: by type of command, how many of the clients' calls
+ *     ended as {@code succeeded} or {@code rejected as CODE}. A type that was never sent has none
+ * @param warnings for a {@link TypedSimulation}: the likely mistakes that were not allowed
  */
 public record SimulationReport(
     long seeds,
@@ -42,7 +45,9 @@ public record SimulationReport(
     long crashes,
     SortedMap<String, Long> faults,
     SortedMap<String, Long> marks,
-    long uncheckedRejections) {
+    long uncheckedRejections,
+    SortedMap<String, SortedMap<String, Long>> outcomes,
+    List<String> warnings) {
   /** No run yet. */
   public static final SimulationReport NONE =
       new SimulationReport(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, new TreeMap<>(), new TreeMap<>());
@@ -50,6 +55,43 @@ public record SimulationReport(
   public SimulationReport {
     faults = Collections.unmodifiableSortedMap(new TreeMap<>(faults));
     marks = Collections.unmodifiableSortedMap(new TreeMap<>(marks));
+    outcomes = new TreeMap<>(outcomes);
+    outcomes.replaceAll((type, counts) -> Collections.unmodifiableSortedMap(new TreeMap<>(counts)));
+    outcomes = Collections.unmodifiableSortedMap(outcomes);
+    warnings = List.copyOf(warnings);
+  }
+
+  /** A report without outcomes and warnings. */
+  public SimulationReport(
+      long seeds,
+      long vacuous,
+      long events,
+      long virtualNanos,
+      long acknowledged,
+      long reads,
+      long refused,
+      long unknown,
+      long leaders,
+      long crashes,
+      SortedMap<String, Long> faults,
+      SortedMap<String, Long> marks,
+      long uncheckedRejections) {
+    this(
+        seeds,
+        vacuous,
+        events,
+        virtualNanos,
+        acknowledged,
+        reads,
+        refused,
+        unknown,
+        leaders,
+        crashes,
+        faults,
+        marks,
+        uncheckedRejections,
+        new TreeMap<>(),
+        List.of());
   }
 
   /** A report without unchecked rejections. */
@@ -178,7 +220,29 @@ public record SimulationReport(
         crashes + result.crashes(),
         all,
         reached,
-        uncheckedRejections + result.uncheckedRejections());
+        uncheckedRejections + result.uncheckedRejections(),
+        outcomes,
+        warnings);
+  }
+
+  SimulationReport with(
+      SortedMap<String, SortedMap<String, Long>> newOutcomes, List<String> newWarnings) {
+    return new SimulationReport(
+        seeds,
+        vacuous,
+        events,
+        virtualNanos,
+        acknowledged,
+        reads,
+        refused,
+        unknown,
+        leaders,
+        crashes,
+        faults,
+        marks,
+        uncheckedRejections,
+        newOutcomes,
+        newWarnings);
   }
 
   /** A few lines on what was tested, and what was not. The accessors have the details. */

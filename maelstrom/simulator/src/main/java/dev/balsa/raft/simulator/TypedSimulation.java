@@ -3,10 +3,20 @@ package dev.balsa.raft.simulator;
 
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.cluster.Rollout;
+import dev.balsa.raft.simulator.lint.CallScan;
+import dev.balsa.raft.simulator.lint.Warning;
+import dev.balsa.raft.simulator.lint.Warnings;
+import dev.balsa.raft.simulator.search.Counterexample;
+import dev.balsa.raft.simulator.search.MachineSpec;
+import dev.balsa.raft.simulator.search.OutcomeCounts;
+import dev.balsa.raft.simulator.search.Search;
 import dev.balsa.raft.simulator.service.Reference;
+import dev.balsa.raft.simulator.service.Rule;
 import dev.balsa.raft.simulator.service.Values;
 import dev.balsa.raft.simulator.time.Payloads;
 import java.io.IOException;
@@ -26,14 +36,19 @@ import org.jspecify.annotations.Nullable;
  * <pre>{@code
  * Simulation.of(Desk::new, Desk.COMMANDS, chance -> new Join("c" + chance.below(50)))
  *     .query(Desk::waiting)
+ *     .invariant("at most 50 wait", desk -> desk.waiting().size() <= 50)
+ *     .failOnWarnings()
  *     .check();
  * }</pre>
  *
  * <p>The reference is the same machine, given the committed commands and times without any fault.
  * Every result, rejection and query must agree with it and respect real-time order, and each
  * acknowledged command must be applied once. So it finds what replication can break, such as a
- * local clock or a field that a restore forgets. It cannot find a wrong business rule; for that,
- * write a {@link Service} with a model.
+ * local clock or a field that a restore forgets. A wrong business rule needs an {@link #invariant},
+ * or a {@link Service} with a model.
+ *
+ * <p>{@link #check} also searches short runs of commands and waits on the machine alone. A failure
+ * is shrunk to few commands, or to few faults if it needs any.
  *
  * <p>Replicas are also compared by {@code state()}, or by the {@code describeState()} of a machine
  * with a database. One on the heap is also restored from a snapshot at every command. A {@code
@@ -61,6 +76,19 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
     @Nullable Object ask(M machine) throws Exception;
   }
 
+  /**
+   * A business rule.
+   *
+   * @param <M> the state machine
+   */
+  @FunctionalInterface
+  public interface Invariant<M> {
+    /**
+     * Whether this state keeps the rule. It must not change the state; an exception is a failure.
+     */
+    boolean holds(M machine) throws Exception;
+  }
+
   private static final int SAMPLED_COMMANDS = 100;
 
   private final Supplier<M> machines;
@@ -69,6 +97,8 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
   private final Simulation<Applied<R>> settings;
   private final Rollout.Code<Applied<R>> current;
   private final List<Query<? super M>> queries = new ArrayList<>();
+  private final List<Rule<M>> invariants = new ArrayList<>();
+  private final Warnings warnings = new Warnings();
 
   /** The lowest application version that a command of the generator needs. */
   private final int lowestVersion;
@@ -154,6 +184,50 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
   }
 
   /**
+   * Adds a rule that must hold after each command, deadline and raise of the version; by default
+   * there is none. It runs like a read, and with {@link #upgradeFrom} on the new code only, also
+   * before the raise.
+   *
+   * @param name what a failure calls it
+   */
+  public TypedSimulation<C, R, M> invariant(String name, Invariant<? super M> invariant) {
+    Objects.requireNonNull(name, "name");
+    Objects.requireNonNull(invariant, "invariant");
+    invariants.add(new Rule<>("invariant \"" + name + "\"", invariant::holds));
+    return this;
+  }
+
+  /**
+   * Makes {@link #check} fail on each warning, which is recommended. By default warnings only go to
+   * standard error and into the report. They are:
+   *
+   * <ul>
+   *   <li>The machine's code reads a clock, random numbers, or the default locale or time zone.
+   *   <li>A command changes the state, and is then rejected.
+   *   <li>A type of command is always rejected, or no command changes the state.
+   *   <li>All seeds pass, but the search on the machine alone fails. With an {@link #invariant},
+   *       that is always a failure.
+   * </ul>
+   */
+  public TypedSimulation<C, R, M> failOnWarnings() {
+    warnings.makeFatal();
+    return this;
+  }
+
+  /**
+   * Suppresses a harmless warning.
+   *
+   * @param warning its first line, such as {@code "Locks.apply calls System.nanoTime"}. For a call,
+   *     {@code "Locks.apply"} allows all in that method, and {@code "System.nanoTime"} allows it
+   *     anywhere
+   * @throws IllegalArgumentException if it is blank
+   */
+  public TypedSimulation<C, R, M> allow(String warning) {
+    warnings.allow(warning);
+    return this;
+  }
+
+  /**
    * Starts all members on the previous release of the machine. Each run then upgrades them, rolls
    * them back, upgrades them again and raises the version, which runs the migrations. The old
    * code's results must equal the new code's, as their codecs store them. Queries run on the new
@@ -231,22 +305,127 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
   }
 
   /**
-   * Runs all seeds, or the one in the system property {@value Simulation#SEED_PROPERTY}.
+   * Scans the machine's class files, searches without faults, and runs all seeds. If the system
+   * property {@value Simulation#SEED_PROPERTY} names a seed, that one runs once, without the search
+   * and without shrinking.
    *
    * @return a report whose text says what was tested, and what was not
-   * @throws SimulationFailure at the first seed that violates a property
+   * @throws SimulationFailure at the first run that violates a property
    * @throws IllegalArgumentException if the codec refuses one of the generator's commands
    */
   public SimulationReport check() {
-    return settings.check(this::run);
+    scanClassFiles();
+    maybeFailOnWarnings();
+    OutcomeCounts outcomes = new OutcomeCounts();
+    SimulationReport report;
+    try {
+      report = isReplay() ? checkSeeds(outcomes) : searchAndCheckSeeds(outcomes);
+      maybeFailOnWarnings();
+    } finally {
+      warnings.print();
+    }
+    return report.with(outcomes.byType(), warnings.drain());
   }
 
-  /** Runs one seed, and returns its result also if it violates a property. */
+  private static boolean isReplay() {
+    return Long.getLong(Simulation.SEED_PROPERTY) != null;
+  }
+
+  private void scanClassFiles() {
+    M machine = machines.get();
+    CallScan.scan(machine, warnings);
+    Reference.close(machine);
+  }
+
+  private void maybeFailOnWarnings() {
+    warnings.maybeFail(text -> SimulationFailure.ofWarnings(settings.firstSeed(), text));
+  }
+
+  private SimulationReport searchAndCheckSeeds(OutcomeCounts outcomes) {
+    Search<C, R, M> search =
+        new Search<>(
+            withoutCluster(),
+            codec,
+            random -> generator.apply(new Chance(random)),
+            older == null ? 0 : older.version());
+    SimulationReport report;
+    if (warnings.areFatal() || !invariants.isEmpty()) {
+      Counterexample found = search.run(settings.firstSeed());
+      if (found != null) {
+        throw SimulationFailure.ofSearch(settings.firstSeed(), found);
+      }
+      report = checkSeeds(outcomes);
+    } else {
+      // A test for an earlier release must keep its verdict, even if its generator has a state.
+      report = checkSeeds(outcomes);
+      searchAndWarn(search);
+    }
+    outcomes.warnOfRejectedTypes(search.outcomes(), warnings);
+    return report;
+  }
+
+  private void searchAndWarn(Search<C, R, M> search) {
+    String name = "the search without faults fails";
+    try {
+      Counterexample found = search.run(settings.firstSeed());
+      if (found != null) {
+        warnings.add(new Warning(name, found.summary()));
+      }
+    } catch (RuntimeException | AssertionError e) {
+      warnings.add(new Warning(name, Verdict.summary(Verdict.describe(e))));
+    }
+  }
+
+  /** Without a cluster a query has no answer to compare with, but it must not throw. */
+  private MachineSpec<R, M> withoutCluster() {
+    List<Rule<M>> rules = new ArrayList<>(invariants);
+    for (int i = 0; i < queries.size(); i++) {
+      Query<? super M> query = queries.get(i);
+      rules.add(new Rule<>("query " + (i + 1), machine -> answers(query, machine)));
+    }
+    return new MachineSpec<>(machines, rules, warnings);
+  }
+
+  private boolean answers(Query<? super M> query, M machine) throws Exception {
+    try {
+      query.ask(machine);
+    } catch (RejectedException expected) {
+      // an answer too
+    }
+    return true;
+  }
+
+  private SimulationReport checkSeeds(OutcomeCounts outcomes) {
+    return settings.check(seed -> checkSeed(seed, outcomes));
+  }
+
+  private SeedResult checkSeed(long seed, OutcomeCounts outcomes) {
+    FailedSeed.Run run = run(settings, seed, outcomes);
+    if (run.result().violation() == null) {
+      return run.result();
+    }
+    FailedSeed failed =
+        new FailedSeed(run, faults -> run(settings.withOnly(faults), seed, new OutcomeCounts()));
+    throw isReplay() ? failed.describe() : failed.shrink(withoutCluster());
+  }
+
+  /**
+   * Runs one seed, and returns its result also if it violates a property. Unlike {@link #check}, it
+   * does not scan, search or shrink.
+   */
   public SeedResult run(long seed) {
+    return run(settings, seed, new OutcomeCounts()).result();
+  }
+
+  private FailedSeed.Run run(Simulation<Applied<R>> simulation, long seed, OutcomeCounts outcomes) {
     Rollout<Applied<R>> rollout = new Rollout<>(older, current, lowestVersion);
+    MachineSpec<R, M> spec = new MachineSpec<>(machines, invariants, warnings);
     try (var conversation =
-        new ReferenceConversation<>(machines, olderMachines, codec, generator, queries, rollout)) {
-      return settings.run(seed, rollout::newMachine, conversation, conversation::begin);
+        new ReferenceConversation<>(
+            spec, olderMachines, codec, generator, queries, rollout, outcomes)) {
+      SeedResult result =
+          simulation.run(seed, rollout::newMachine, conversation, conversation::begin);
+      return new FailedSeed.Run(result, conversation.timeline());
     }
   }
 }

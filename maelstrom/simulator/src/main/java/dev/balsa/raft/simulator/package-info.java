@@ -12,7 +12,7 @@
  *
  * <pre>{@code
  * nemesis -> { mistake, sharded, story } -> fault -> cluster -> client -> host
- *     -> { network, disk, service } -> { coverage, check, time }
+ *     -> { network, disk, search } -> service -> { lint, coverage, check, time }
  * }</pre>
  *
  * <p>None of these depends on this package. {@code tool}, the command line, is built on it.

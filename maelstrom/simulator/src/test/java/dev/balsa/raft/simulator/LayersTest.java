@@ -39,7 +39,9 @@ class LayersTest {
               ".host",
               ".network",
               ".disk",
+              ".search",
               ".service",
+              ".lint",
               ".coverage",
               ".check",
               ".time")

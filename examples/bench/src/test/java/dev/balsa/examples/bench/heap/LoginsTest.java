@@ -19,7 +19,7 @@ class LoginsTest {
 
   @Test
   void theIndexFollowsRenewalsLogoutsAndRestores() {
-    try (var logins = TestMachine.startWithTwin(Logins.COMMANDS, Logins::new)) {
+    try (var logins = TestMachine.startWithTwin(Logins.COMMANDS, Logins::new).failOnWarnings()) {
       for (String token : List.of("a", "b", "renewed", "left")) {
         assertThat(logins.apply(new Logins.LogIn(token, "alice", 10))).isFalse();
       }

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -28,7 +29,7 @@ public final class Verdict {
   private static final String IN_FULL = "\n  in full: ";
   private static final int SUMMARY_LINES = 25;
 
-  private static final String NO_STACK_TRACE =
+  public static final String NO_STACK_TRACE =
       "\n    the JVM omitted the stack trace; run again with -XX:-OmitStackTraceInFastThrow";
 
   /** What compiled code may throw as a preallocated exception, without message or stack trace. */
@@ -92,6 +93,18 @@ public final class Verdict {
     return lines.size() <= SUMMARY_LINES
         ? text.toString()
         : String.join("\n", lines.subList(0, SUMMARY_LINES)) + "\n...";
+  }
+
+  /** As {@link #summary}, and without the exceptions that wrap one of the user's code. */
+  public static String userSummary(String violation) {
+    int userFramesEnd = violation.indexOf(IN_FULL);
+    return userFramesEnd < 0
+        ? summary(violation)
+        : violation
+            .substring(0, userFramesEnd)
+            .lines()
+            .limit(SUMMARY_LINES)
+            .collect(Collectors.joining("\n"));
   }
 
   /** Attached to an exception of the user's code, to name the command that caused it. */

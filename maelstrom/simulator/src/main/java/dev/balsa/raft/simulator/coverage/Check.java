@@ -8,6 +8,7 @@ import org.jspecify.annotations.NullMarked;
 public enum Check {
   REFERENCE("results against a fault-free run", ""),
   MODEL("business rules", "write a model"),
+  INVARIANTS("invariants", ""),
   QUERIES("queries", "add one with query"),
   STATES("equal replicas", "give the machine a describeState method"),
   TWIN("restores at every command", ""),

@@ -13,6 +13,8 @@ import dev.balsa.raft.service.Timed;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.simulator.lint.CallScan;
+import dev.balsa.raft.simulator.lint.Warnings;
 import dev.balsa.raft.simulator.service.TemporaryDirectory;
 import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.MachineControl.CheckedEntry;
@@ -26,7 +28,9 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.LinkedHashSet;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
@@ -40,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  * Runs one typed state machine in a unit test, without threads or ports.
  *
  * <pre>{@code
- * try (var leases = TestMachine.startWithTwin(Command.CODEC, Leases::new)) {
+ * try (var leases = TestMachine.startWithTwin(Command.CODEC, Leases::new).failOnWarnings()) {
  *   leases.apply(new Acquire("printer", Duration.ofMinutes(5)));
  *   leases.restart();
  *   leases.advance(Duration.ofMinutes(5));
@@ -71,6 +75,8 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
   private final WalConfig log =
       WalConfig.of(Path.of("log"), new SimulatedFileSystem()).withSegmentBytes(1 << 20);
   private final NewMachines newMachines = new NewMachines();
+  private final Warnings warnings = new Warnings();
+  private final Set<Class<?>> scanned = new LinkedHashSet<>();
   private Supplier<? extends M> machines;
   private @Nullable TwinFeed twin;
   private @Nullable Run<R, M> run;
@@ -107,7 +113,7 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
    */
   public static <C, R, M extends TypedStateMachine<C, R, ?>> TestMachine<C, R, M> startWithTwin(
       Codec<C> commands, Supplier<M> machines, Consumer<NodeOptions.Builder> changes) {
-    return start(commands, machines, changes, new TwinFeed(machines));
+    return start(commands, machines, changes, /* hasTwin= */ true);
   }
 
   /**
@@ -128,14 +134,14 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
    */
   public static <C, R, M extends TypedMachine<C, R>> TestMachine<C, R, M> start(
       Codec<C> commands, Supplier<M> machines, Consumer<NodeOptions.Builder> changes) {
-    return start(commands, machines, changes, null);
+    return start(commands, machines, changes, /* hasTwin= */ false);
   }
 
   private static <C, R, M extends TypedMachine<C, R>> TestMachine<C, R, M> start(
       Codec<C> commands,
       Supplier<M> machines,
       Consumer<NodeOptions.Builder> changes,
-      @Nullable TwinFeed twin) {
+      boolean hasTwin) {
     NodeOptions.Builder options = NodeOptions.builder().preset();
     changes.accept(options);
     // A sole member needs ticks only to start, and short ones would slow down a long advance.
@@ -147,7 +153,7 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
         .scrubBytesPerSecond(0)
         .stateCheckInterval(Duration.ZERO);
     TestMachine<C, R, M> test = new TestMachine<>(commands, machines, options.build());
-    test.twin = twin;
+    test.twin = hasTwin ? new TwinFeed(machines, test.warnings) : null;
     try {
       test.restart();
       return test;
@@ -155,6 +161,30 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
       test.close();
       throw e;
     }
+  }
+
+  /**
+   * Makes the next call, or else {@link #close}, throw an {@link AssertionError} for each warning,
+   * which is recommended. By default {@code close} prints the warnings to standard error. They are:
+   *
+   * <ul>
+   *   <li>The machine's code reads a clock, random numbers, or the default locale or time zone.
+   *   <li>With the twin: a command changes the state, and is then rejected.
+   * </ul>
+   */
+  public TestMachine<C, R, M> failOnWarnings() {
+    warnings.makeFatal();
+    return this;
+  }
+
+  /**
+   * Suppresses a harmless warning, as {@link dev.balsa.raft.simulator.TypedSimulation#allow} does.
+   *
+   * @throws IllegalArgumentException if the name is blank
+   */
+  public TestMachine<C, R, M> allow(String warning) {
+    warnings.allow(warning);
+    return this;
   }
 
   /**
@@ -359,17 +389,23 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
     }
   }
 
-  /** Closes the machine and deletes its files. Safe to repeat. */
+  /** Closes the machine, deletes its files and reports its warnings. Safe to repeat. */
   @Override
   public void close() {
     isClosed = true;
     try (directory) {
       stop();
     }
+    warnings.maybeFail(AssertionError::new);
+    warnings.print();
+    var unused = warnings.drain();
   }
 
   private Run<R, M> open() throws IOException {
     M machine = newMachines.take(machines);
+    if (scanned.add(machine.getClass())) {
+      CallScan.scan(machine, warnings);
+    }
     NodeListener listener =
         new NodeListener() {
           @Override
@@ -425,6 +461,7 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
   }
 
   private void requireNoFailure() {
+    warnings.maybeFail(AssertionError::new);
     if (twin != null) {
       twin.requireNoFailure();
     }

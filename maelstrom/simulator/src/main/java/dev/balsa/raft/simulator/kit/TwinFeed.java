@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator.kit;
 
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.simulator.lint.Warnings;
 import dev.balsa.raft.simulator.service.Twin;
 import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
@@ -27,8 +28,8 @@ final class TwinFeed {
   private long lastIndex;
   private @Nullable AssertionError failure;
 
-  TwinFeed(Supplier<? extends TypedMachine<?, ?>> machines) {
-    this.twin = new Twin(machines, TwinFeed::awaitNextMillisecond);
+  TwinFeed(Supplier<? extends TypedMachine<?, ?>> machines, Warnings warnings) {
+    this.twin = new Twin(machines, warnings::add, TwinFeed::awaitNextMillisecond);
     this.code = machines;
   }
 

@@ -51,6 +51,9 @@ public interface Conversation<R> {
   /** A member has stated the result of this entry. A typed machine does so right after each. */
   default void onResult(ObservedStateMachine<R> member, byte[] entry, R result) {}
 
+  /** A member has thrown at this entry, by its own fault or an injected one. */
+  default void onFailed(long index, byte[] entry) {}
+
   /** Whether no command can succeed until every member has answered a raise of the version. */
   default boolean needsAllMembers() {
     return false;

@@ -53,6 +53,9 @@ public abstract class MachineObserver<R> {
   /** The machine has stated a result. A typed one does so right after each entry. */
   protected void onResult(long previousIndex, byte[] command, R result) {}
 
+  /** The machine has thrown, and this is the command that it read last. */
+  protected void onFailed(long index, byte[] command) {}
+
   /** The machine has returned from the batch with this command. */
   protected void onApplied(long index, byte[] command) {}
 

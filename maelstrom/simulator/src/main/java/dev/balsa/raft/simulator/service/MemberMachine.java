@@ -120,6 +120,11 @@ public final class MemberMachine<R> extends MachineObserver<R> {
   }
 
   @Override
+  protected void onFailed(long index, byte[] command) {
+    shared.service.onFailed(index, command);
+  }
+
+  @Override
   protected void onApplied(long index, byte[] command) {
     shared.checkers.onApplied(owner.observed(), index, command);
   }

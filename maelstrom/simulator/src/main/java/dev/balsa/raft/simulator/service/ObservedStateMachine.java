@@ -270,6 +270,7 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
       delegate.apply(part);
     } catch (RuntimeException e) {
       e.addSuppressed(new Verdict.Command(lastCommand()));
+      observer.onFailed(batch.index(part.current), batch.command(part.current));
       // An automatic skip would hide the user's bug.
       if (!isDirty
           && machineControl()

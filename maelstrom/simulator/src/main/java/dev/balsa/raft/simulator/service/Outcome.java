@@ -14,9 +14,10 @@ import org.jspecify.annotations.NullMarked;
  * @param index where the command ran, which for a duplicate is an earlier entry
  * @param encoded the result as the machine stores it, so that older and newer code agree
  * @param text the result or the rejection, as a report prints it
+ * @param code the code of a rejection; empty otherwise
  */
 @NullMarked
-public record Outcome(Kind kind, long index, ByteBuffer encoded, String text) {
+public record Outcome(Kind kind, long index, ByteBuffer encoded, String text, String code) {
   /** What has become of the entry. */
   public enum Kind {
     /** The machine has run the command, and returned a result. */
@@ -39,21 +40,22 @@ public record Outcome(Kind kind, long index, ByteBuffer encoded, String text) {
           e.reason() == RejectedException.Reason.DECLINED
               || e.reason() == RejectedException.Reason.CONSTRAINT_VIOLATED;
       return isOwn
-          ? withoutValue(Kind.REJECTION, applied, "rejection \"" + e.code() + "\"")
-          : withoutValue(Kind.NOT_RUN, applied, e.reasonName());
+          ? withoutValue(Kind.REJECTION, applied, "rejection \"" + e.code() + "\"", e.code())
+          : withoutValue(Kind.NOT_RUN, applied, e.reasonName(), "");
     } catch (IllegalStateException noCommand) {
-      return withoutValue(Kind.NOT_RUN, applied, "nothing");
+      return withoutValue(Kind.NOT_RUN, applied, "nothing", "");
     }
     return new Outcome(
         applied.isDuplicate() ? Kind.DUPLICATE : Kind.RESULT,
         applied.index(),
         ByteBuffer.wrap(machine.machineControl().orElseThrow().encodeResult(value)),
-        Values.text(value));
+        Values.text(value),
+        "");
   }
 
-  private static Outcome withoutValue(Kind kind, Applied<?> applied, String text) {
+  private static Outcome withoutValue(Kind kind, Applied<?> applied, String text, String code) {
     return new Outcome(
-        kind, applied.index(), ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)), text);
+        kind, applied.index(), ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)), text, code);
   }
 
   /** Whether both are the same for a client. */

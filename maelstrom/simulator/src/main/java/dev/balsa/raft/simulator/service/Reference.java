@@ -6,11 +6,13 @@ import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineContext;
+import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 public final class Reference<R, M extends TypedMachine<?, R>> implements AutoCloseable {
   private final M machine;
   private final TemporaryDirectory directory = new TemporaryDirectory();
+
+  /** Whether the last entry was a command, fired a deadline or raised the version. */
+  private boolean hasRunUserCode;
 
   /** Takes an unused machine. One with a database gets an empty directory. */
   public Reference(M machine) {
@@ -47,8 +52,24 @@ public final class Reference<R, M extends TypedMachine<?, R>> implements AutoClo
   /** Applies the next entry, as a batch of its own. */
   public Outcome apply(long index, byte[] entry) {
     OneEntry batch = new OneEntry(index, entry);
+    MachineControl control = machine.machineControl().orElseThrow();
+    long deadline = control.deadlineMillis();
+    int version = control.version();
     machine.apply(batch);
-    return Objects.requireNonNull(batch.outcome);
+    Outcome outcome = Objects.requireNonNull(batch.outcome);
+    hasRunUserCode =
+        outcome.kind() != Outcome.Kind.NOT_RUN
+            || deadline <= control.nowMillis()
+            || version != control.version();
+    return outcome;
+  }
+
+  /**
+   * The first rule that the last entry has broken, if any. Balsa's own entries are not checked:
+   * some precede a new group's migrations, whose tables a rule may need.
+   */
+  public Rule.@Nullable Breach firstBreach(List<Rule<M>> rules) {
+    return hasRunUserCode ? Rule.firstBreach(rules, machine) : null;
   }
 
   /** Closes the machine, and deletes its files. */

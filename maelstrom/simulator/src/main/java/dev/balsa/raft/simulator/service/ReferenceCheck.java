@@ -5,6 +5,8 @@ import dev.balsa.raft.service.Timed;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
+import dev.balsa.raft.simulator.lint.Warning;
+import dev.balsa.raft.simulator.lint.Warnings;
 import dev.balsa.raft.simulator.time.Payloads;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -52,6 +54,8 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
 
   private final Supplier<? extends M> machines;
   private final @Nullable Supplier<? extends TypedMachine<?, ?>> olderMachines;
+  private final List<Rule<M>> invariants;
+  private final Warnings warnings;
   private final Verdict verdict;
   private final Reference<R, M> reference;
   private final NavigableMap<Long, Step> log = new TreeMap<>();
@@ -70,11 +74,23 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
   public ReferenceCheck(
       Supplier<? extends M> machines,
       @Nullable Supplier<? extends TypedMachine<?, ?>> olderMachines,
+      List<Rule<M>> invariants,
+      Warnings warnings,
       Verdict verdict) {
+    this.invariants = invariants;
+    this.warnings = warnings;
     this.olderMachines = olderMachines;
     this.machines = machines;
     this.verdict = verdict;
     this.reference = new Reference<>(machines.get());
+  }
+
+  public M machine() {
+    return reference.machine();
+  }
+
+  public boolean hasInvariants() {
+    return !invariants.isEmpty();
   }
 
   public boolean hasTwin() {
@@ -94,6 +110,7 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
     boolean isFirst = !log.containsKey(index);
     if (isFirst) {
       log.put(index, new Step(entry, reference.apply(index, entry)));
+      checkInvariants(entry);
     }
     Outcome expected = Objects.requireNonNull(log.get(index)).outcome();
     if (!got.agreesWith(expected)) {
@@ -114,12 +131,30 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
     }
   }
 
+  private void checkInvariants(byte[] entry) {
+    Rule.Breach breach = reference.firstBreach(invariants);
+    if (breach != null) {
+      verdict.violated(
+          Property.INVARIANT,
+          "after " + Payloads.describeEntry(machine(), entry) + ", " + breach.detail());
+    }
+  }
+
+  private void onWarning(Warning warning) {
+    if (warnings.isFatal(warning)) {
+      verdict.violated(Property.OUTCOMES, warning.toString());
+    } else {
+      warnings.add(warning);
+    }
+  }
+
   /** The twin changes to the new code once a member with that code is the first at an entry. */
   private void applyToTwin(long index, byte[] entry, boolean isOlder) {
     boolean isUpgrade = twin != null && isTwinOlder && !isOlder;
     try {
       if (twin == null) {
-        twin = new Twin(isOlder ? Objects.requireNonNull(olderMachines) : machines);
+        twin =
+            new Twin(isOlder ? Objects.requireNonNull(olderMachines) : machines, this::onWarning);
         isTwinOlder = isOlder;
       } else if (isUpgrade) {
         twin.upgrade(machines);
@@ -130,9 +165,7 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
         checkUpgradedState(twin.machine(), index);
       }
     } catch (AssertionError e) {
-      verdict.violated(
-          Property.REFERENCE,
-          e.getMessage() + (e.getCause() == null ? "" : "\n  " + Verdict.describe(e.getCause())));
+      verdict.violated(Property.REFERENCE, Twin.describe(e));
     }
   }
 

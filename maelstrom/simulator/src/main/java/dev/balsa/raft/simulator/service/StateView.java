@@ -30,15 +30,23 @@ public final class StateView {
 
   /** The lines of {@code state()}, or a database's {@code describeState()}; null without either. */
   public static @Nullable String describe(StateMachine<?> machine) {
+    if (SOURCES.get(machine.getClass()).isEmpty()) {
+      return null;
+    }
+    Object state = take(machine);
+    return machine instanceof TypedStateMachine
+        ? Values.lines("state", state)
+        : String.valueOf(state);
+  }
+
+  /** What that method returns; null without one. */
+  static @Nullable Object take(StateMachine<?> machine) {
     Method source = SOURCES.get(machine.getClass()).orElse(null);
     if (source == null) {
       return null;
     }
     try {
-      Object state = source.invoke(machine);
-      return machine instanceof TypedStateMachine
-          ? Values.lines("state", state)
-          : String.valueOf(state);
+      return source.invoke(machine);
     } catch (InvocationTargetException e) {
       throw new IllegalStateException(source.getName() + "() threw " + e.getCause(), e.getCause());
     } catch (IllegalAccessException e) {

@@ -3,11 +3,15 @@ package dev.balsa.raft.simulator.service;
 
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.simulator.check.Verdict;
+import dev.balsa.raft.simulator.lint.Warning;
 import dev.balsa.raft.simulator.service.Difference.Place;
 import dev.balsa.raft.simulator.service.TwinMachine.Result;
 import dev.balsa.raft.simulator.service.TwinMachine.View;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
@@ -42,6 +46,7 @@ public final class Twin {
   private static final String NOT_CLEARED =
       "restoreState does not clear the old state. It also runs on a machine that is in use, so it must replace every field";
 
+  private final Consumer<Warning> warnings;
   private final Runnable betweenRuns;
   private Supplier<? extends TypedMachine<?, ?>> machines;
   private TwinMachine reference;
@@ -64,12 +69,16 @@ public final class Twin {
   private record Reordered(TwinMachine machine, Place order) {}
 
   /** Starts from an empty state. The supplier is called for each entry. */
-  public Twin(Supplier<? extends TypedMachine<?, ?>> machines) {
-    this(machines, () -> {});
+  public Twin(Supplier<? extends TypedMachine<?, ?>> machines, Consumer<Warning> warnings) {
+    this(machines, warnings, () -> {});
   }
 
   /** {@code betweenRuns} runs after the reference has applied an entry, and before the others. */
-  public Twin(Supplier<? extends TypedMachine<?, ?>> machines, Runnable betweenRuns) {
+  public Twin(
+      Supplier<? extends TypedMachine<?, ?>> machines,
+      Consumer<Warning> warnings,
+      Runnable betweenRuns) {
+    this.warnings = warnings;
     this.machines = machines;
     this.betweenRuns = betweenRuns;
     reference = new TwinMachine(machines.get());
@@ -101,6 +110,7 @@ public final class Twin {
     String kept = explainInUsed(Difference.between(reference.machine, used.machine).places());
     String leftOver = difference(used, "after a restore into a used machine", NOT_CLEARED);
 
+    RejectionCheck before = new RejectionCheck(reference.machine);
     Result expected = reference.apply(index, entry);
     requireUnchanged(restart.view);
     View after = view(reference);
@@ -117,6 +127,15 @@ public final class Twin {
     }
     requireSameRun(used, expected, used.tryApply(index, entry), kept);
     requireSameResult(expected, first, kept);
+    if (expected.code() != null) {
+      Optional.ofNullable(before.onRejected(entry, expected.code())).ifPresent(warnings);
+    }
+  }
+
+  /** The text of a twin's failure, with the stack trace of its cause. */
+  public static String describe(AssertionError failure) {
+    Throwable cause = failure.getCause();
+    return failure.getMessage() + (cause == null ? "" : "\n  " + Verdict.describe(cause));
   }
 
   private void followReordered(long index, byte[] entry, Result expected) {

@@ -34,8 +34,9 @@ final class TwinMachine {
    *
    * @param key equal for equal outcomes, also if the result's class does not define equals
    * @param text completes "it ...", such as "returns 5"
+   * @param code that of a rejection
    */
-  record Result(String key, String text, @Nullable Throwable failure) {
+  record Result(String key, String text, @Nullable Throwable failure, @Nullable String code) {
     boolean matches(Result other) {
       return key.equals(other.key);
     }
@@ -77,13 +78,14 @@ final class TwinMachine {
       value = applied.value();
     } catch (RejectedException e) {
       String text = "is rejected with " + Difference.show(e.getMessage());
-      return new Result("rejected " + e.code() + " " + e.getMessage(), text, null);
+      return new Result("rejected " + e.code() + " " + e.getMessage(), text, null, e.code());
     } catch (IllegalStateException notACommand) {
-      return new Result("", "succeeds", null);
+      return new Result("", "succeeds", null, null);
     }
     return new Result(
         "value " + HexFormat.of().formatHex(control.encodeResult(value)),
         "returns " + Difference.show(value),
+        null,
         null);
   }
 
@@ -93,7 +95,7 @@ final class TwinMachine {
       return apply(index, entry);
     } catch (RuntimeException e) {
       Throwable own = e.getCause() == null ? e : e.getCause();
-      return new Result("failed", "throws " + Difference.show(own), own);
+      return new Result("failed", "throws " + Difference.show(own), own, null);
     }
   }
 

@@ -10,6 +10,7 @@ import dev.balsa.raft.simulator.SimulationReport;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.coverage.Marks;
 import dev.balsa.raft.simulator.nemesis.ProfileAliases;
+import dev.balsa.raft.simulator.search.Minimizer;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.lang.management.ManagementFactory;
@@ -496,8 +497,8 @@ public final class Simulate implements Callable<Integer> {
     Faults drawn = faults(failed.seed());
 
     int[] runs = new int[1];
-    Minimizer minimizer =
-        new Minimizer(
+    Minimizer<String> minimizer =
+        new Minimizer<>(
             strikes -> {
               err().print("\rsimulate: run " + ++runs[0] + ", " + strikes.size() + " faults   ");
               err().flush();

@@ -4,6 +4,7 @@ package dev.balsa.raft.simulator.tool;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.simulator.Profile;
+import dev.balsa.raft.simulator.search.Minimizer;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -15,17 +16,18 @@ class MinimizerTest {
   @Test
   void whatIsNotNeededIsLeftOut() {
     List<String> needed = List.of("3", "17", "42");
-    assertThat(new Minimizer(some -> some.containsAll(needed)).minimize(all)).isEqualTo(needed);
+    assertThat(new Minimizer<String>(some -> some.containsAll(needed)).minimize(all))
+        .isEqualTo(needed);
   }
 
   @Test
   void whatIsNeededStays() {
-    assertThat(new Minimizer(all::equals).minimize(all)).isEqualTo(all);
+    assertThat(new Minimizer<String>(all::equals).minimize(all)).isEqualTo(all);
   }
 
   @Test
   void nothingMayBeNeeded() {
-    assertThat(new Minimizer(some -> true).minimize(all)).isEmpty();
+    assertThat(new Minimizer<String>(some -> true).minimize(all)).isEmpty();
   }
 
   @Test

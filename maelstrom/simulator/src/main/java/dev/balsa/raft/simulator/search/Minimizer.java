@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.simulator.tool;
+package dev.balsa.raft.simulator.search;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -12,13 +12,13 @@ import java.util.function.Predicate;
  *
  * @param fails whether a schedule still fails; asked many times
  */
-record Minimizer(Predicate<List<String>> fails) {
+public record Minimizer<T>(Predicate<List<T>> fails) {
   /** A part of {@code failing} that fails, and no longer does with any one strike left out. */
-  List<String> minimize(List<String> failing) {
-    List<String> kept = failing;
+  public List<T> minimize(List<T> failing) {
+    List<T> kept = failing;
     int parts = 2;
     while (!kept.isEmpty()) {
-      List<String> shorter = leaveOneOut(kept, parts);
+      List<T> shorter = leaveOneOut(kept, parts);
       if (shorter != null) {
         kept = shorter;
         parts = Math.max(2, parts - 1);
@@ -32,14 +32,14 @@ record Minimizer(Predicate<List<String>> fails) {
   }
 
   /** The schedule without the first of so many parts that it fails without; null if none is. */
-  private List<String> leaveOneOut(List<String> schedule, int parts) {
+  private List<T> leaveOneOut(List<T> schedule, int parts) {
     if (schedule.size() < 2) {
       return null;
     }
     for (int part = 0; part < parts; part++) {
       int from = (int) ((long) schedule.size() * part / parts);
       int to = (int) ((long) schedule.size() * (part + 1) / parts);
-      List<String> rest = new ArrayList<>(schedule.subList(0, from));
+      List<T> rest = new ArrayList<>(schedule.subList(0, from));
       rest.addAll(schedule.subList(to, schedule.size()));
       if (from < to && fails.test(rest)) {
         return rest;

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.lint;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.NullMarked;
+
+/** Steps through a method's instructions (JVM specification, chapter 6). */
+@NullMarked
+final class Bytecode {
+  static final int LDC = 0x12;
+  static final int LDC_W = 0x13;
+  static final int GETSTATIC = 0xb2;
+  static final int INVOKEVIRTUAL = 0xb6;
+  static final int INVOKESPECIAL = 0xb7;
+  static final int INVOKESTATIC = 0xb8;
+  static final int INVOKEINTERFACE = 0xb9;
+  static final int INVOKEDYNAMIC = 0xba;
+
+  private static final int IINC = 0x84;
+  private static final int TABLESWITCH = 0xaa;
+  private static final int LOOKUPSWITCH = 0xab;
+  private static final int WIDE = 0xc4;
+
+  /** One digit for each opcode: the instruction's bytes, or 0 if they vary. */
+  private static final String LENGTHS =
+      "11111111111111112323322222111111" // from 0x00
+          + "11111111111111111111112222211111" // from 0x20
+          + "11111111111111111111111111111111" // from 0x40
+          + "11111111111111111111111111111111" // from 0x60
+          + "11113111111111111111111113333333" // from 0x80
+          + "33333333320011111133333335532311" // from 0xa0
+          + "3311043355"; // from 0xc0
+
+  private Bytecode() {}
+
+  /** The bytes of the instruction at this position. */
+  static int length(ByteBuffer code, int at) throws IOException {
+    int opcode = unsignedByte(code, at);
+    if (opcode >= LENGTHS.length()) {
+      throw new IOException("unknown opcode " + opcode);
+    }
+    int aligned = (at + 4) & ~3; // where the operands of a switch begin
+    return switch (opcode) {
+      case TABLESWITCH -> {
+        int cases = code.getInt(aligned + 8) - code.getInt(aligned + 4) + 1;
+        yield aligned + 12 + 4 * cases - at;
+      }
+      case LOOKUPSWITCH -> aligned + 8 + 8 * code.getInt(aligned + 4) - at;
+      case WIDE -> unsignedByte(code, at + 1) == IINC ? 6 : 4;
+      default -> LENGTHS.charAt(opcode) - '0';
+    };
+  }
+
+  /** The operand of an instruction that refers to the constant pool. */
+  static int poolIndex(ByteBuffer code, int at) {
+    return unsignedByte(code, at) == LDC ? unsignedByte(code, at + 1) : code.getChar(at + 1);
+  }
+
+  static int unsignedByte(ByteBuffer code, int at) {
+    return Byte.toUnsignedInt(code.get(at));
+  }
+}

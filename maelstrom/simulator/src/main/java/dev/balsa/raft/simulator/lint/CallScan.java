@@ -1,0 +1,293 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.lint;
+
+import dev.balsa.raft.simulator.lint.ClassFile.Call;
+import dev.balsa.raft.simulator.lint.ClassFile.Method;
+import dev.balsa.raft.simulator.lint.ClassFile.Target;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.invoke.MethodType;
+import java.lang.reflect.RecordComponent;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds each {@link LocalInput} that a machine's replicated code can reach.
+ *
+ * <p>It starts at the constructors and the methods that Balsa calls, so a {@code main} or a
+ * client's helper in the same class is not reported. A virtual call leads to each class that can
+ * have an instance: those that reached code creates, that the machine holds, or that a sealed type
+ * permits.
+ */
+@NullMarked
+public final class CallScan {
+  private static final Pattern ENTRY_POINT =
+      Pattern.compile(
+          "apply\\(Ljava/lang/Object;J\\).*|(onTime|nextDeadline|state|restoreState|canonicalState|migrations|aroundCommand)\\(.*");
+
+  private record Site(Class<?> type, String signature) {}
+
+  private final Class<?> machine;
+  private final UserCode userCode;
+  private final Warnings warnings;
+  private final Map<Class<?>, Optional<ClassFile>> files = new LinkedHashMap<>();
+  private final Set<Class<?>> instantiated = new LinkedHashSet<>();
+  private final Set<Site> virtualCalls = new LinkedHashSet<>();
+  private final Set<Site> reached = new LinkedHashSet<>();
+  private final Deque<Site> pending = new ArrayDeque<>();
+  private final List<Warning> zoneWarnings = new ArrayList<>();
+
+  /** A machine that calls {@code allowJdbcDates} starts only if the default zone is UTC. */
+  private boolean isZoneEnforced;
+
+  private CallScan(Class<?> machine, Warnings warnings) {
+    this.machine = machine;
+    this.userCode = new UserCode(machine);
+    this.warnings = warnings;
+  }
+
+  /** Adds a warning for each call, and for code that cannot be read. Never throws. */
+  public static void scan(Object machine, Warnings warnings) {
+    CallScan scan = new CallScan(machine.getClass(), warnings);
+    try {
+      scan.run(machine);
+    } catch (RuntimeException | LinkageError e) {
+      scan.onUnreadable(machine.getClass(), e);
+    }
+  }
+
+  private void run(Object instance) {
+    instantiated.add(machine);
+    for (Class<?> type : supertypes(machine)) {
+      for (String signature : methods(type).keySet()) {
+        if (ENTRY_POINT.matcher(signature).matches()
+            || (type == machine && signature.startsWith("<init>"))) {
+          reach(machine, signature);
+        }
+      }
+    }
+    for (Class<?> held : userCode.classesHeldBy(instance)) {
+      if (held.isHidden()) {
+        followInjectedLambda(held);
+      } else {
+        instantiate(held);
+      }
+    }
+    while (!pending.isEmpty()) {
+      Site site = pending.remove();
+      Method method = Objects.requireNonNull(methods(site.type).get(site.signature));
+      method.calls().forEach(call -> follow(site.type, method, call));
+    }
+    if (!isZoneEnforced) {
+      zoneWarnings.forEach(warnings::add);
+    }
+  }
+
+  private void follow(Class<?> type, Method method, Call call) {
+    LocalInput input = LocalInput.of(call, method);
+    if (input != null) {
+      report(type, method, call, input);
+      return;
+    }
+    Target target = call.target();
+    isZoneEnforced |= target.name().equals("allowJdbcDates");
+    Class<?> owner = load(target.owner(), type);
+    // A call of Object.toString would lead to that of every class.
+    if (owner == null || owner == Object.class) {
+      return;
+    }
+    if (target.isVirtual()) {
+      dispatch(owner, target.signature());
+    } else {
+      if (target.name().equals("<init>")) {
+        instantiate(owner);
+      }
+      reach(owner, target.signature());
+    }
+  }
+
+  private void dispatch(Class<?> owner, String signature) {
+    if (!virtualCalls.add(new Site(owner, signature))) {
+      return;
+    }
+    instantiate(owner); // a codec may create it
+    instantiated.stream().filter(owner::isAssignableFrom).forEach(type -> reach(type, signature));
+  }
+
+  private void instantiate(Class<?> type) {
+    // A method of the machine's superclass runs only if the machine does not override it.
+    if (!userCode.contains(type) || type.isAssignableFrom(machine) || !instantiated.add(type)) {
+      return;
+    }
+    for (Site call : virtualCalls) {
+      if (call.type.isAssignableFrom(type)) {
+        reach(type, call.signature);
+      }
+    }
+    if (type.isSealed()) {
+      Arrays.stream(type.getPermittedSubclasses()).forEach(this::instantiate);
+    }
+    if (type.isRecord()) {
+      // Each member runs the canonical constructor when it decodes the record.
+      Class<?>[] components =
+          Arrays.stream(type.getRecordComponents())
+              .map(RecordComponent::getType)
+              .toArray(Class<?>[]::new);
+      reach(type, signature("<init>", void.class, components));
+    }
+    reachCallbacks(type);
+  }
+
+  /** A library may call what implements its interfaces, as a sort calls a comparator. */
+  private void reachCallbacks(Class<?> type) {
+    for (Class<?> parent : supertypes(type)) {
+      if (parent.isInterface()
+          && !userCode.contains(parent)
+          && !AutoCloseable.class.isAssignableFrom(parent)) {
+        for (var method : parent.getDeclaredMethods()) {
+          reach(
+              type,
+              signature(method.getName(), method.getReturnType(), method.getParameterTypes()));
+        }
+      }
+    }
+  }
+
+  /**
+   * For {@code new Machine(Instant::now)}. A lambda has no class file, so it is followed only if it
+   * is the one lambda of its type that its class passes to a new machine.
+   */
+  private void followInjectedLambda(Class<?> lambda) {
+    Class<?> host = load(lambda.getName().replaceFirst("\\$\\$Lambda.*", ""), lambda);
+    if (host == null) {
+      return;
+    }
+    List<String> types = Arrays.stream(lambda.getInterfaces()).map(Class::getName).toList();
+    Map<Target, Runnable> candidates = new LinkedHashMap<>();
+    for (Method method : methods(host).values()) {
+      if (method.calls().stream().anyMatch(this::createsMachine)) {
+        for (Call call : method.calls()) {
+          if (types.contains(call.target().lambdaType())) {
+            candidates.put(call.target(), () -> follow(host, method, call));
+          }
+        }
+      }
+    }
+    if (candidates.size() == 1) {
+      candidates.values().forEach(Runnable::run);
+    }
+  }
+
+  private boolean createsMachine(Call call) {
+    return call.target().owner().equals(machine.getName()) && call.target().name().equals("<init>");
+  }
+
+  /** Queues the method that an object of this class runs for the signature. */
+  private void reach(Class<?> type, String signature) {
+    for (Class<?> declaring : supertypes(type)) {
+      if (methods(declaring).containsKey(signature)) {
+        Site site = new Site(declaring, signature);
+        if (reached.add(site)) {
+          pending.add(site);
+        }
+        return;
+      }
+    }
+  }
+
+  /** The class, its superclasses and then their interfaces, as the JVM looks for a method. */
+  private static List<Class<?>> supertypes(Class<?> type) {
+    List<Class<?>> types = new ArrayList<>();
+    for (Class<?> each = type; each != null; each = each.getSuperclass()) {
+      types.add(each);
+    }
+    for (int i = 0; i < types.size(); i++) {
+      Collections.addAll(types, types.get(i).getInterfaces());
+    }
+    return types;
+  }
+
+  private static String signature(String name, Class<?> result, Class<?>[] parameters) {
+    return name + MethodType.methodType(result, parameters).toMethodDescriptorString();
+  }
+
+  private static @Nullable Class<?> load(String name, Class<?> user) {
+    try {
+      return Class.forName(name, false, user.getClassLoader());
+    } catch (ClassNotFoundException | LinkageError e) {
+      return null; // an optional dependency, which the machine cannot call either
+    }
+  }
+
+  private Map<String, Method> methods(Class<?> type) {
+    return file(type).map(ClassFile::methods).orElse(Map.of());
+  }
+
+  private Optional<ClassFile> file(Class<?> type) {
+    return files.computeIfAbsent(
+        type, key -> userCode.contains(key) ? read(key) : Optional.empty());
+  }
+
+  private Optional<ClassFile> read(Class<?> type) {
+    try (InputStream in =
+        type.getResourceAsStream("/" + type.getName().replace('.', '/') + ".class")) {
+      if (in == null) {
+        throw new IOException("its class loader has no class file");
+      }
+      return Optional.of(new ClassFile(in.readAllBytes()));
+    } catch (IOException e) {
+      onUnreadable(type, e);
+      return Optional.empty();
+    }
+  }
+
+  private void onUnreadable(Class<?> type, Throwable cause) {
+    warnings.add(
+        new Warning(
+            shortName(type.getName()) + " cannot be scanned",
+            "Its calls to clocks, random numbers, the locale and the time zone are unknown: "
+                + cause));
+  }
+
+  private void report(Class<?> type, Method method, Call call, LocalInput input) {
+    String caller = display(type.getName(), method.name());
+    String callee = display(call.target().owner(), call.target().name());
+    String place =
+        file(type).orElseThrow().sourceFile() + (call.line() == 0 ? "" : ":" + call.line());
+    Consumer<Warning> sink = input == LocalInput.ZONE ? zoneWarnings::add : warnings::add;
+    sink.accept(
+        new Warning(
+            caller + " calls " + callee,
+            "at %s.%s(%s)\n%s".formatted(type.getName(), method.name(), place, input.advice),
+            List.of(caller, callee)));
+  }
+
+  /** A lambda has the name of its enclosing method, because its own number changes with edits. */
+  private static String display(String className, String method) {
+    String name = method.replaceFirst("^lambda\\$([^$]+)\\$.*", "$1");
+    return switch (name) {
+      case "<init>", "new" -> "new " + shortName(className);
+      case "<clinit>", "static" -> "the initializer of " + shortName(className);
+      default -> shortName(className) + "." + name;
+    };
+  }
+
+  /** An anonymous class has the name of its enclosing class. */
+  private static String shortName(String className) {
+    return className.replaceFirst("(\\$\\d+)+$", "").replaceFirst(".*[.$]\\d*(?=.)", "");
+  }
+}

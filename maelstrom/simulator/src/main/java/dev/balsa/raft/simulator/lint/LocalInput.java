@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.lint;
+
+import dev.balsa.raft.simulator.lint.ClassFile.Call;
+import dev.balsa.raft.simulator.lint.ClassFile.Method;
+import java.util.Arrays;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** The JDK's methods whose results differ between members, or between a run and its replay. */
+@NullMarked
+enum LocalInput {
+  CLOCK(
+      "The local clock differs between members, and at each replay. Implement Timed, and use its now().",
+      "java.lang.System.currentTimeMillis()",
+      "java.lang.System.nanoTime()",
+      "java.time.*.now(*)",
+      "java.time.*.dateNow(*)",
+      "java.time.Clock.system*",
+      "java.time.Clock.tick*",
+      "java.time.Clock.instant()",
+      "java.time.Clock.millis()",
+      "java.time.InstantSource.instant()",
+      "java.time.InstantSource.millis()",
+      "java.util.Date.<init>()",
+      "java.util.*Calendar.getInstance(*)",
+      "java.util.GregorianCalendar.<init>()",
+      "java.util.GregorianCalendar.<init>(L*)"),
+  RANDOMNESS(
+      "Each member draws another value. Put it into the command, or derive it from the log index.",
+      "java.lang.*Math.random()",
+      "java.lang.System.identityHashCode(*)",
+      "java.security.SecureRandom.*",
+      "java.util.*Random.<init>()",
+      "java.util.Collections.shuffle(Ljava/util/List;)",
+      "java.util.UUID.randomUUID()",
+      "java.util.concurrent.ThreadLocalRandom.current()",
+      "java.util.random.RandomGenerator.getDefault()",
+      "java.util.random.RandomGenerator*Generator.of(*)",
+      "java.util.random.RandomGenerator.of(*)",
+      "java.util.random.RandomGeneratorFactory.create()"),
+  LOCALE(
+      "The default locale can differ between members. Pass a fixed one, such as Locale.ROOT.",
+      "java.lang.String.to*Case()",
+      "java.lang.String.format(Ljava/lang/String;*)",
+      "java.lang.String.formatted(*)",
+      "java.text.*.get*Instance()",
+      "java.text.*Symbols.<init>()",
+      "java.text.DecimalFormat.<init>()",
+      "java.text.DecimalFormat.<init>(Ljava/lang/String;)",
+      "java.text.MessageFormat.<init>(Ljava/lang/String;)",
+      "java.text.MessageFormat.format(Ljava/lang/String;*)",
+      "java.time.format.DateTimeFormatter.ofLocalized*",
+      "java.time.format.DateTimeFormatter.ofPattern(Ljava/lang/String;)",
+      "java.util.Currency.getDisplayName()",
+      "java.util.Currency.getSymbol()",
+      "java.util.Formatter.<init>()",
+      "java.util.Locale.getDefault(*)"),
+  ZONE(
+      "The default time zone can differ between members. Use java.time with a fixed one, such as ZoneOffset.UTC.",
+      "java.sql.Date.valueOf(*)",
+      "java.sql.Time*.valueOf(*)",
+      "java.sql.*.toLocal*",
+      "java.text.DateFormat.get*Instance(*)",
+      "java.text.SimpleDateFormat.<init>(*)",
+      "java.time.Zone*.systemDefault()",
+      "java.util.Date.toString()",
+      "java.util.GregorianCalendar.<init>(I*)",
+      "java.util.TimeZone.getDefault()");
+
+  /** Numbers, dates and upper case depend on the locale; %s and %x do not. */
+  private static final Pattern LOCALIZED_CONVERSION =
+      Pattern.compile("%[-#+ ,(<$.\\d]*[deEfgGtTSC]");
+
+  /** A date pattern without names and weeks, such as yyyy-MM-dd. */
+  private static final Pattern NUMERIC_DATE = Pattern.compile("(?!.*MMM)([yuMdHmsSXx]|'T'|\\W)+");
+
+  final String advice;
+  private final Pattern calls;
+
+  /** Each call is a class, a method and the descriptors of its parameters; * matches any text. */
+  LocalInput(String advice, String... calls) {
+    this.advice = advice;
+    this.calls =
+        Pattern.compile(
+            Arrays.stream(calls)
+                .map(call -> Pattern.quote(call).replace("*", "\\E.*\\Q"))
+                .collect(Collectors.joining("|")));
+  }
+
+  /** What this call reads; null if it is deterministic. */
+  static @Nullable LocalInput of(Call call, Method caller) {
+    String signature = call.target().signature();
+    String text = call.target().owner() + "." + signature.substring(0, signature.indexOf(')') + 1);
+    for (LocalInput input : values()) {
+      if (input.calls.matcher(text).matches()) {
+        return isHarmlessFormat(call, caller) ? null : input;
+      }
+    }
+    return null;
+  }
+
+  private static boolean isHarmlessFormat(Call call, Method caller) {
+    if (call.target().owner().endsWith(".DateTimeFormatter")) {
+      return NUMERIC_DATE.matcher(call.lastString()).matches()
+          || caller.calls().stream().anyMatch(other -> other.target().name().equals("withLocale"));
+    }
+    if (call.target().owner().equals("java.lang.String")
+        && call.target().name().startsWith("format")) {
+      // Arguments are loaded after the format. If one is a string, any format of the method counts.
+      List<String> formats =
+          call.lastString().contains("%")
+              ? List.of(call.lastString())
+              : caller.strings().stream().filter(text -> text.contains("%")).toList();
+      return !formats.isEmpty()
+          && formats.stream()
+              .noneMatch(text -> LOCALIZED_CONVERSION.matcher(text.replace("%%", "")).find());
+    }
+    return false;
+  }
+}

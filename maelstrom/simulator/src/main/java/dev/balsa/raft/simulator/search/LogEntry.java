@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.search;
+
+import dev.balsa.raft.spi.MachineControl;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * An entry of a typed machine's log. It keeps its index when others are removed, because commands
+ * often use an earlier one's index as an id.
+ */
+@NullMarked
+@SuppressWarnings("ArrayRecordComponent") // compared by index
+public record LogEntry(long index, byte[] bytes) {
+  /** Format 1 and kind 0: a command without a key or session. See session-format.md. */
+  private static final short PLAIN = 0x0100;
+
+  /** What an entry means to the user. */
+  public enum Kind {
+    COMMAND,
+    TIME,
+    OTHER
+  }
+
+  static byte[] plain(byte[] command) {
+    return ByteBuffer.allocate(Short.BYTES + command.length).putShort(PLAIN).put(command).array();
+  }
+
+  boolean isPlain() {
+    return ByteBuffer.wrap(bytes).getShort() == PLAIN;
+  }
+
+  public Kind kind(MachineControl control) {
+    if (isPlain()) {
+      return Kind.COMMAND;
+    }
+    var skipper = control.skipper().orElseThrow();
+    String text = skipper.describe(bytes);
+    if (text == null || control.migrationControl().orElseThrow().isMigration(bytes)) {
+      return Kind.OTHER;
+    }
+    return text.equals(skipper.describe(control.timeEntry(0, 0))) ? Kind.TIME : Kind.COMMAND;
+  }
+}

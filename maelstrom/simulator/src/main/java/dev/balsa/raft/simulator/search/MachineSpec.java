@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.search;
+
+import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.simulator.lint.Warnings;
+import dev.balsa.raft.simulator.service.Rule;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+
+/** The user's machine, the rules that it must keep, and where its warnings go. */
+@NullMarked
+public record MachineSpec<R, M extends TypedMachine<?, R>>(
+    Supplier<M> machines, List<Rule<M>> rules, Warnings warnings) {}

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.search;
+
+import dev.balsa.raft.simulator.lint.Warning;
+import dev.balsa.raft.simulator.lint.Warnings;
+import dev.balsa.raft.simulator.time.Payloads;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** How often each type of command has succeeded, and been rejected with each code. */
+@NullMarked
+public final class OutcomeCounts {
+  private static final String SUCCEEDED = "succeeded";
+
+  /** A machine may put ids into its codes. */
+  private static final int MAX_CODES = 10;
+
+  private final SortedMap<String, SortedMap<String, Long>> counts = new TreeMap<>();
+
+  /** Classes and enum constants, each with the name under which it is counted. */
+  private final Map<Object, String> names = new LinkedHashMap<>();
+
+  /** {@code code} is null for a command that has returned a result. */
+  public void add(Object command, @Nullable String code) {
+    Object type = command instanceof Enum<?> ? command : command.getClass();
+    if (!names.containsKey(type)) {
+      declareFamily(
+          command instanceof Enum<?> constant ? constant.getDeclaringClass() : command.getClass());
+    }
+    SortedMap<String, Long> outcomes = declare(type);
+    String outcome = code == null ? SUCCEEDED : "rejected as " + Payloads.describe(code);
+    boolean fits = code == null || outcomes.size() < MAX_CODES || outcomes.containsKey(outcome);
+    outcomes.merge(fits ? outcome : "rejected with other codes", 1L, Long::sum);
+  }
+
+  /** Lists the siblings in a sealed interface too, so that the report shows those never sent. */
+  private void declareFamily(Class<?> type) {
+    declareLeaves(type);
+    for (Class<?> parent : type.getInterfaces()) {
+      if (parent.isSealed() && !parent.getName().startsWith("java.")) {
+        declareFamily(parent);
+      }
+    }
+  }
+
+  private void declareLeaves(Class<?> type) {
+    if (type.isEnum()) {
+      Arrays.stream(type.getEnumConstants()).forEach(this::declare);
+    } else if (type.isSealed()) {
+      Arrays.stream(type.getPermittedSubclasses()).forEach(this::declareLeaves);
+    } else if (type.isRecord()) {
+      declare(type);
+    }
+  }
+
+  private SortedMap<String, Long> declare(Object type) {
+    return counts.computeIfAbsent(
+        names.computeIfAbsent(type, this::newName), name -> new TreeMap<>());
+  }
+
+  private String newName(Object type) {
+    if (type instanceof Enum<?> constant) {
+      return constant.getDeclaringClass().getSimpleName() + "." + constant.name();
+    }
+    Class<?> named = (Class<?>) type;
+    return counts.containsKey(named.getSimpleName()) ? named.getName() : named.getSimpleName();
+  }
+
+  /** By type, and then by outcome. */
+  public SortedMap<String, SortedMap<String, Long>> byType() {
+    return counts;
+  }
+
+  /** Warns of each type that was sent, and has succeeded neither here nor in the other runs. */
+  public void warnOfRejectedTypes(OutcomeCounts others, Warnings warnings) {
+    names.forEach(
+        (type, name) -> {
+          SortedMap<String, Long> outcomes = Objects.requireNonNull(counts.get(name));
+          if (!outcomes.isEmpty()
+              && !outcomes.containsKey(SUCCEEDED)
+              && !others.declare(type).containsKey(SUCCEEDED)) {
+            warnings.add(
+                new Warning(
+                    name + " is always rejected",
+                    text(outcomes)
+                        + ".\nSo its effect is never tested. Draw its names and ids from a small range, which other commands create."));
+          }
+        });
+  }
+
+  /** Such as "40 succeeded, 2 rejected as full". */
+  public static String text(SortedMap<String, Long> outcomes) {
+    return outcomes.entrySet().stream()
+        .sorted(Comparator.comparing(outcome -> !outcome.getKey().equals(SUCCEEDED)))
+        .map(outcome -> String.format(Locale.ROOT, "%,d %s", outcome.getValue(), outcome.getKey()))
+        .collect(Collectors.joining(", "));
+  }
+}

@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.userservice;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.simulator.lint.CallScan;
+import dev.balsa.raft.simulator.lint.Warnings;
+import java.time.Clock;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Random;
+import java.util.UUID;
+import java.util.function.LongSupplier;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+/** The scan reports the local inputs that replicated code can reach, and no others. */
+@SuppressWarnings({"JavaTimeDefaultTimeZone", "StringCaseLocaleUsage", "unused"}) // the mistakes
+class CallScanTest {
+  private static List<String> scan(Desk machine, String... allowed) {
+    Warnings warnings = new Warnings();
+    Arrays.stream(allowed).forEach(warnings::allow);
+    CallScan.scan(machine, warnings);
+    return warnings.drain().stream().map(text -> text.substring(0, text.indexOf('\n'))).toList();
+  }
+
+  static class Direct extends Desk.Expiring {
+    @Override
+    long nextNumber() {
+      return List.of(
+              LocalDate.now(),
+              UUID.randomUUID(),
+              new Random(),
+              "i".toUpperCase(),
+              "%.2f %s".formatted(0.5, "EUR"))
+          .size();
+    }
+
+    @Override
+    public void onTime(Instant now) {
+      tickets = now.atZone(ZoneId.systemDefault()).getHour();
+    }
+  }
+
+  @Test
+  void findsEachKindOfInput() {
+    assertThat(scan(new Direct()))
+        .containsExactlyInAnyOrder(
+            "Direct.nextNumber calls LocalDate.now",
+            "Direct.nextNumber calls UUID.randomUUID",
+            "Direct.nextNumber calls new Random",
+            "Direct.nextNumber calls String.toUpperCase",
+            "Direct.nextNumber calls String.formatted",
+            "Direct.onTime calls ZoneId.systemDefault");
+  }
+
+  @Test
+  void allowsByCallerOrCalleeOrBoth() {
+    assertThat(scan(new Direct(), "Direct.nextNumber", "Direct"))
+        .containsExactly("Direct.onTime calls ZoneId.systemDefault");
+    assertThat(scan(new Direct(), "new Random", "Direct.nextNumber calls LocalDate.now"))
+        .hasSize(4);
+  }
+
+  sealed interface Offer {
+    boolean isValid();
+  }
+
+  record Coupon(String code, Instant end) implements Offer {
+    Coupon {
+      code = code.toLowerCase();
+    }
+
+    static Coupon onAClient() {
+      return new Coupon("a", Instant.now());
+    }
+
+    @Override
+    public boolean isValid() {
+      return Instant.now().isBefore(end);
+    }
+  }
+
+  static class Helper implements Comparator<Offer> {
+    static final ZoneId ZONE = ZoneId.systemDefault();
+
+    @Override
+    public int compare(Offer one, Offer other) {
+      return Locale.getDefault().hashCode();
+    }
+  }
+
+  static class Indirect extends Desk {
+    final List<Offer> offers = new ArrayList<>();
+    final LongSupplier clock = System::nanoTime;
+
+    @Override
+    long nextNumber() {
+      offers.sort(new Helper());
+      offers.removeIf(offer -> Math.random() < Helper.ZONE.hashCode());
+      return offers.stream().filter(Offer::isValid).count();
+    }
+  }
+
+  @Test
+  void followsLambdasMethodReferencesHelpersAndInitializers() {
+    assertThat(scan(new Indirect()))
+        .containsExactlyInAnyOrder(
+            "new Indirect calls System.nanoTime",
+            "Indirect.nextNumber calls Math.random",
+            "Helper.compare calls Locale.getDefault",
+            "the initializer of Helper calls ZoneId.systemDefault",
+            "new Coupon calls String.toLowerCase",
+            "Coupon.isValid calls Instant.now");
+  }
+
+  interface Numbers {
+    long next();
+  }
+
+  record ClockNumbers(Clock clock) implements Numbers {
+    @Override
+    public long next() {
+      return clock.millis();
+    }
+  }
+
+  static class Injected extends Desk {
+    final Numbers numbers;
+
+    Injected(Numbers numbers) {
+      this.numbers = numbers;
+    }
+
+    @Override
+    long nextNumber() {
+      return numbers.next();
+    }
+  }
+
+  @Test
+  void followsWhatIsInjected() {
+    assertThat(scan(new Injected(new ClockNumbers(Clock.systemUTC()))))
+        .containsExactly("ClockNumbers.next calls Clock.millis");
+    assertThat(scan(new Injected(System::nanoTime)))
+        .containsExactly("CallScanTest.followsWhatIsInjected calls System.nanoTime");
+  }
+
+  static class Healthy extends Direct {
+    @Override
+    long nextNumber() {
+      LoggerFactory.getLogger(Healthy.class).info("at {}", now());
+      return List.of(
+              new Random(tickets),
+              "i".toUpperCase(Locale.ROOT),
+              "%s of %s".formatted(tickets, "all"),
+              String.format(Locale.ROOT, "%s", 1),
+              DateTimeFormatter.ofPattern("yyyy-MM-dd"))
+          .size();
+    }
+
+    @Override
+    public void onTime(Instant now) {
+      tickets = now.atZone(ZoneOffset.UTC).getHour();
+    }
+
+    static Command onAClient() {
+      return new Join(UUID.randomUUID().toString());
+    }
+  }
+
+  @Test
+  void ignoresDeterministicCallsLibrariesAndCodeThatIsNotReached() {
+    assertThat(scan(new Healthy())).isEmpty();
+  }
+}
