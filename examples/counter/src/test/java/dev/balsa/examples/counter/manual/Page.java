@@ -20,6 +20,10 @@ record Page(String path, List<String> lines) {
 
   /** A fenced code block that opens at this line number. */
   record Block(String page, int line, String language, List<String> lines) {
+    boolean isProgram() {
+      return language.equals("java") && lines.get(0).startsWith("package ");
+    }
+
     @Override
     public String toString() {
       return page + ":" + line;

@@ -3,6 +3,7 @@ package dev.balsa.examples.counter.manual;
 
 import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import dev.balsa.examples.counter.manual.Page.Block;
@@ -17,6 +18,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,9 +26,10 @@ import org.junit.jupiter.api.io.TempDir;
  * Checks every Java block in the README and under {@code docs}.
  *
  * <p>A block that starts with {@code package} is a program: it must run and print the page's next
- * {@code text} block. Any other block must be consecutive lines of a source file that the build
- * compiles, or of such a program, apart from white space. To add a snippet, write it in a test and
- * paste it into the page.
+ * {@code text} block. Any other block must be consecutive lines of one of the page's own sources,
+ * apart from white space. A page names them in a line such as {@code <!-- sources: Locks.java
+ * ledger/Shard.java -->}. Each is a file that the build compiles, or another page with a program.
+ * To add a snippet, write it in a test, paste it into the page, and name the test there.
  *
  * <p>The blocks of {@link #RECIPE} are JUnit classes, which {@code .ci/release check} runs.
  */
@@ -37,43 +40,34 @@ class SnippetsTest {
 
   @TestFactory
   List<DynamicTest> javaBlocksAreTestedCode(@TempDir Path directory) throws IOException {
-    List<String> sources = sources();
-    for (Page page : pages()) {
-      page.blocks().stream()
-          .filter(SnippetsTest::isProgram)
-          .forEach(program -> sources.add(normalize(program.lines())));
-    }
+    Sources sources = new Sources(sourceFiles(), pages());
     List<DynamicTest> tests = new ArrayList<>();
     for (Page page : pages()) {
+      tests.add(dynamicTest(page.path() + " quotes its sources", () -> sources.check(page)));
       for (Block block : page.blocks()) {
-        if (!block.language().equals("java")) {
-          continue;
+        if (block.isProgram()) {
+          tests.add(dynamicTest(block + " runs", () -> checkProgram(page, block, directory)));
         }
-        tests.add(
-            isProgram(block)
-                ? dynamicTest(block + " runs", () -> checkProgram(page, block, directory))
-                : dynamicTest(block + " is an excerpt", () -> checkExcerpt(block, sources)));
       }
     }
     assertThat(tests).hasSizeGreaterThan(10).anyMatch(t -> t.getDisplayName().endsWith("runs"));
     return tests;
   }
 
-  private static boolean isProgram(Block block) {
-    return block.language().equals("java") && block.lines().get(0).startsWith("package ");
+  @Test
+  void aPageMustNameExactlyTheFilesThatItQuotes() throws IOException {
+    Sources sources = new Sources(sourceFiles(), List.of());
+    sources.check(quotingPage("manual/Page.java"));
+    assertThatThrownBy(() -> sources.check(quotingPage("counter/Counter.java")))
+        .hasMessageContainingAll("none of the page's sources", "Page.java");
+    assertThatThrownBy(() -> sources.check(quotingPage("manual/Page.java counter/Counter.java")))
+        .hasMessageContainingAll("does not quote", "Counter.java");
   }
 
-  private static void checkExcerpt(Block block, List<String> sources) {
-    List<String> candidates = sources;
-    for (int end = 1; end <= block.lines().size(); end++) {
-      String prefix = normalize(block.lines().subList(0, end));
-      candidates = candidates.stream().filter(source -> source.contains(prefix)).toList();
-      assertThat(candidates)
-          .withFailMessage(
-              "%s:%d: no source file continues the snippet with '%s'; copy it from a test",
-              block.page(), block.line() + end, block.lines().get(end - 1).strip())
-          .isNotEmpty();
-    }
+  private static Page quotingPage(String names) {
+    return new Page(
+        "page.md",
+        List.of("```java", "record Page(String path,", "```", "<!-- sources: " + names + " -->"));
   }
 
   private static void checkProgram(Page page, Block block, Path parent) throws Exception {
@@ -136,14 +130,12 @@ class SnippetsTest {
     return pages;
   }
 
-  private static List<String> sources() throws IOException {
+  private static List<Path> sourceFiles() throws IOException {
     String pom = Files.readString(Page.ROOT.resolve("pom.xml"));
-    List<String> sources = new ArrayList<>();
+    List<Path> sources = new ArrayList<>();
     for (MatchResult module : MODULE.matcher(pom).results().toList()) {
       for (String folder : List.of("src/main/java", "src/test/java")) {
-        for (Path file : files(Page.ROOT.resolve(module.group(1)).resolve(folder), ".java")) {
-          sources.add(normalize(Files.readAllLines(file)));
-        }
+        sources.addAll(files(Page.ROOT.resolve(module.group(1)).resolve(folder), ".java"));
       }
     }
     return sources;
@@ -156,10 +148,5 @@ class SnippetsTest {
     try (Stream<Path> files = Files.walk(directory)) {
       return files.filter(file -> file.toString().endsWith(suffix)).sorted().toList();
     }
-  }
-
-  /** Without white space, so that a page may wrap lines differently from the formatter. */
-  private static String normalize(List<String> lines) {
-    return String.join("", lines).replace(" ", "");
   }
 }
