@@ -95,7 +95,7 @@ class HaproxyTest extends RemoteFixture {
     String config = manual.split("```haproxy\n", -1)[1].split("```", -1)[0];
     config = config.replace("bind :7100", "bind " + front);
     for (int id = 1; id <= 3; id++) {
-      config = config.replace("host" + id + ":7101", cluster.host(id).address);
+      config = config.replace("host" + id + ":7201", cluster.host(id).address);
     }
     assertThat(config).as("only loopback addresses").doesNotContainPattern("bind :|host\\d:");
     Path file = Files.writeString(directory.resolve("haproxy.cfg"), config);

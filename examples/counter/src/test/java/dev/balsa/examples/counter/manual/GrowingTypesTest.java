@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs "Types that cannot grow" of docs/3-build/versions.md. */
+/** Runs "Types that cannot grow" of docs/5-reference/state-machines.md. */
 class GrowingTypesTest {
   /** An account with one record as its command, and a number as its state. */
   interface Before {

@@ -3,10 +3,10 @@ package dev.balsa.examples.counter.manual;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.examples.counter.manual.ShardExamplesTest.Acquire;
-import dev.balsa.examples.counter.manual.ShardExamplesTest.Leases;
-import dev.balsa.examples.counter.manual.ShardExamplesTest.NewLeases;
-import dev.balsa.examples.counter.manual.ShardExamplesTest.Release;
+import dev.balsa.examples.counter.manual.LeaseMachines.Acquire;
+import dev.balsa.examples.counter.manual.LeaseMachines.Leases;
+import dev.balsa.examples.counter.manual.LeaseMachines.NewLeases;
+import dev.balsa.examples.counter.manual.LeaseMachines.Release;
 import dev.balsa.examples.counter.manual.TypedExamplesTest.Total;
 import dev.balsa.raft.checker.Model;
 import dev.balsa.raft.service.Applied;
@@ -148,12 +148,11 @@ class SimulatedPagesTest {
             .check());
   }
 
-  /** The machines of the pages on shards, time and versions. */
   private record LeaseService(boolean isNew)
-      implements ShardedService<ShardExamplesTest.Command, Boolean, Leases> {
+      implements ShardedService<LeaseMachines.Command, Boolean, Leases> {
     @Override
-    public Codec<ShardExamplesTest.Command> commands() {
-      return ShardExamplesTest.Command.CODEC;
+    public Codec<LeaseMachines.Command> commands() {
+      return LeaseMachines.Command.CODEC;
     }
 
     @Override
@@ -162,7 +161,7 @@ class SimulatedPagesTest {
     }
 
     @Override
-    public ShardExamplesTest.Command command(Chance chance, long shard) {
+    public LeaseMachines.Command command(Chance chance, long shard) {
       String name = "printer " + chance.below(4);
       return isNew && chance.oneIn(4)
           ? new Release(name)
@@ -170,12 +169,12 @@ class SimulatedPagesTest {
     }
 
     @Override
-    public Model<?, Input<ShardExamplesTest.Command>, Boolean> model() {
+    public Model<?, Input<LeaseMachines.Command>, Boolean> model() {
       return Model.of(Map.<String, Instant>of(), LeaseService::step);
     }
 
     private static Model.Step<Map<String, Instant>, Boolean> step(
-        Map<String, Instant> before, Input<ShardExamplesTest.Command> input) {
+        Map<String, Instant> before, Input<LeaseMachines.Command> input) {
       Map<String, Instant> ends = new TreeMap<>(before);
       ends.values().removeIf(end -> !end.isAfter(input.now()));
       boolean isDone =

@@ -9,7 +9,6 @@ import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
-import dev.balsa.raft.service.OrderedSession;
 import dev.balsa.raft.service.Session;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.service.TypedStateMachine;
@@ -31,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Runs the code of docs/3-build/typed-commands.md on the real WAL and transport. */
+/** Keys and sessions survive restarts on the real WAL and transport. */
 @Timeout(300)
 @Tag("slow")
 @Execution(ExecutionMode.CONCURRENT)
@@ -102,24 +101,6 @@ class TypedExamplesTest {
       assertThat(restarted.proposeInSession(session.id(), 1, 0, 1L).get().value()).isEqualTo(16);
       assertThat(restarted.propose(0L).get().value()).isEqualTo(516);
     }
-  }
-
-  @Test
-  void orderedSession() throws Exception {
-    for (int i = 0; i < 3; i++) {
-      addresses.add(FreePorts.address());
-    }
-    start();
-    TypedClient<Long, Long> client = TypedClient.of(Codec.LONG, nodes.get(0));
-    OrderedSession<Long, Applied<Long>> session = client.openOrderedSession().get().keepAlive();
-    CompletableFuture<Applied<Long>> first = session.propose(1L);
-    CompletableFuture<Applied<Long>> second = session.propose(2L); // applied after the first
-    session.flush().get(); // waits for both, and fails if the session has failed
-    session.close().get();
-
-    assertThat(List.of(first, second))
-        .map(call -> call.getNow(null).value())
-        .containsExactly(1L, 3L);
   }
 
   private void proposeWhileAMemberStops() throws Exception {

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.examples.counter.manual;
+package dev.balsa.examples.locks;
 
 import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
 import static dev.balsa.raft.waiting.Waits.await;
+import static dev.balsa.raft.waiting.Waits.awaitAsserted;
 import static dev.balsa.raft.waiting.Waits.awaitSuccess;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.examples.locks.Locks.Acquire;
+import dev.balsa.examples.locks.Locks.Command;
+import dev.balsa.examples.locks.Locks.Release;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftHostBuilder;
-import dev.balsa.raft.service.Codec;
-import dev.balsa.raft.service.Since;
-import dev.balsa.raft.service.Timed;
-import dev.balsa.raft.service.TypedStateMachine;
 import dev.balsa.raft.service.Versioned;
 import dev.balsa.raft.shard.ShardException;
 import dev.balsa.raft.shard.ShardInfo;
@@ -26,10 +26,7 @@ import dev.balsa.raft.wal.WalConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.Comparator;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
@@ -39,82 +36,22 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Runs the code of the pages on shards, time and versions on the real WAL and transport. */
+/** Runs the code of docs/3-build/shards.md on the real WAL and transport. */
 @Timeout(180)
 @Tag("slow")
-@Execution(ExecutionMode.CONCURRENT)
-class ShardExamplesTest {
-  sealed interface Command {
-    Codec<Command> CODEC = Codec.of(Command.class);
-  }
-
-  record Acquire(String name, Duration length) implements Command {}
-
-  @Since(2)
-  record Release(String name) implements Command {}
-
-  record State(Map<String, Instant> ends) {}
-
-  static class Leases extends TypedStateMachine<Command, Boolean, State> implements Timed {
-    final Map<String, Instant> ends = new TreeMap<>();
-
-    @Override
-    protected Boolean apply(Command command, long index) {
-      Acquire lease = (Acquire) command;
-      return ends.putIfAbsent(lease.name(), now().plus(lease.length())) == null;
-    }
-
-    @Override
-    public Optional<Instant> nextDeadline() {
-      return ends.values().stream().min(Comparator.naturalOrder());
-    }
-
-    @Override
-    public void onTime(Instant now) {
-      ends.values().removeIf(end -> !end.isAfter(now));
-    }
-
-    Leases() {
-      super(Command.CODEC, Codec.of(Boolean.class), Codec.of(State.class));
-    }
-
-    int count() {
-      return ends.size();
-    }
-
-    @Override
-    protected State state() {
-      return new State(new TreeMap<>(ends));
-    }
-
-    @Override
-    protected void restoreState(State state) {
-      ends.clear();
-      ends.putAll(state.ends());
-    }
-  }
-
-  static class NewLeases extends Leases implements Versioned {
+class ShardsPageTest {
+  static class NewLocks extends Locks implements Versioned {
     @Override
     public int supportedVersion() {
       return 2;
-    }
-
-    @Override
-    protected Boolean apply(Command command, long index) {
-      return command instanceof Release release
-          ? ends.remove(release.name()) != null
-          : super.apply(command, index);
     }
   }
 
   @TempDir Path root;
   private final Map<Integer, String> addresses = new TreeMap<>();
   private final Map<Integer, RaftHost> hosts = new TreeMap<>();
-  private final Map<Integer, Shards<Command, Boolean, Leases>> all = new TreeMap<>();
+  private final Map<Integer, Shards<Command, Long, Locks>> all = new TreeMap<>();
 
   @AfterEach
   void stop() {
@@ -142,15 +79,19 @@ class ShardExamplesTest {
   }
 
   private void start(RaftHost host) throws IOException {
-    String url = "http://host-" + host.self().id();
-    Shards<Command, Boolean, Leases> shards =
-        Shards.on(host, Command.CODEC, id -> new Leases()).clientAddress(url).start();
+    String clientAddress = "host-" + host.self().id() + ":7201";
+    Shards<Command, Long, Locks> shards =
+        Shards.on(host, Locks.PROTOCOL.commands(), id -> new Locks())
+            .clientAddress(clientAddress)
+            .start();
     all.put((int) host.self().id(), shards);
   }
 
   private void startNewVersion(RaftHost host) throws IOException {
-    Shards<Command, Boolean, Leases> shards =
-        Shards.on(host, Command.CODEC, id -> (Leases) new NewLeases()).supportedVersion(2).start();
+    Shards<Command, Long, Locks> shards =
+        Shards.on(host, Locks.PROTOCOL.commands(), id -> (Locks) new NewLocks())
+            .supportedVersion(2)
+            .start();
     all.put((int) host.self().id(), shards);
   }
 
@@ -169,8 +110,8 @@ class ShardExamplesTest {
     }
     awaitSettled(all.get(1).catalog(), all.get(2).catalog(), all.get(3).catalog());
     createAndMove(all.get(2), addresses.get(4));
-    all.get(4).client(7).proposeOnce("short", new Acquire("door", Duration.ofMillis(200))).get();
-    awaitThroughElections(() -> all.get(3).read(7, Leases::count).get() == 1);
+    all.get(4).client(7).proposeOnce("short", new Acquire("max", "door", 1)).get();
+    awaitThroughElections(() -> all.get(3).read(7, machine -> machine.holder("door")).get() == 0);
     deploy();
 
     stop();
@@ -183,23 +124,21 @@ class ShardExamplesTest {
     awaitThroughElections(
         () -> all.get(4).replica(7).get().node().status().membership().voters().size() == 3);
     awaitThroughElections(() -> all.get(4).catalog().status().membership().voters().size() == 3);
-    assertThat(all.get(4).client(7).proposeOnce("end", new Release("printer")).get().value())
-        .isTrue();
+    assertThat(all.get(4).client(7).proposeOnce("end", new Release("zoe")).get().value())
+        .isPositive();
   }
 
-  private void createAndMove(Shards<Command, Boolean, Leases> shards, String address)
-      throws Exception {
+  private void createAndMove(Shards<Command, Long, Locks> shards, String address) throws Exception {
     shards.create(7, Set.of(1L, 2L, 3L)).get();
-    Command command = new Acquire("printer", Duration.ofHours(1));
-    boolean acquired = shards.client(7).proposeOnce("request-1", command).get().value();
-    int held = shards.read(7, Leases::count).get();
-    assertThat(acquired).isTrue();
-    assertThat(held).isEqualTo(1);
+    Command acquire = new Acquire("zoe", "printer", 3600);
+    long token = shards.client(7).proposeOnce("zoe/request-1", acquire).get().value();
+    long holder = shards.read(7, machine -> machine.holder("printer")).get();
+    assertThat(holder).isEqualTo(token);
 
     shards.addHost(4, address).get();
     ShardInfo moved = shards.move(7, 1, 4).get(); // from host 1 to host 4
     assertThat(moved.replicas()).containsExactly(2L, 3L, 4L);
-    assertThatThrownBy(() -> all.get(1).read(7, Leases::count).get())
+    assertThatThrownBy(() -> all.get(1).read(7, machine -> machine.holder("printer")).get())
         .hasCauseInstanceOf(ShardException.class)
         .hasMessageContaining("use one of hosts [2, 3, 4]");
 
@@ -209,9 +148,10 @@ class ShardExamplesTest {
   }
 
   private void deploy() throws Exception {
-    assertThatThrownBy(
-            () -> all.get(2).client(7).proposeOnce("early", new Release("printer")).get())
-        .hasMessageContaining("VERSION_TOO_LOW");
+    awaitAsserted(
+        () ->
+            assertThatThrownBy(() -> all.get(2).raiseVersion(2).get())
+                .hasMessageContaining("version"));
     for (int id = 2; id <= 4; id++) {
       hosts.get(id).close();
       startNewVersion(host(id, "host", id == 4 ? 2 : 0));

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.examples.counter.manual;
+package dev.balsa.examples.locks;
 
 import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.examples.counter.manual.TypedExamplesTest.Total;
+import dev.balsa.examples.locks.Locks.Acquire;
+import dev.balsa.examples.locks.Locks.Command;
+import dev.balsa.examples.locks.Locks.Release;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.GroupDeletedException;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
-import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.raft.wal.Wal;
@@ -26,14 +27,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs the code of docs/5-reference/groups.md on the real WAL and transport. */
 @Timeout(300)
 @Tag("slow")
-@Execution(ExecutionMode.CONCURRENT)
-class GroupExamplesTest {
+class GroupsPageTest {
   @TempDir Path root;
   private final List<String> addresses = new ArrayList<>();
   private final List<RaftHost> hosts = new ArrayList<>();
@@ -59,12 +57,15 @@ class GroupExamplesTest {
             .start();
     hosts.add(host);
     for (long id : host.storedGroups()) {
-      host.group(id, new Total());
+      host.group(id, new Locks());
     }
   }
 
-  private static long add(RaftNode<Applied<Long>> node, long amount) {
-    return TypedClient.of(Codec.LONG, node).proposeOnce("add " + amount, amount).join().value();
+  private static long run(RaftNode<Applied<Long>> node, Command command) {
+    return TypedClient.of(Locks.PROTOCOL.commands(), node)
+        .proposeOnce(command.toString(), command)
+        .join()
+        .value();
   }
 
   @Test
@@ -75,15 +76,15 @@ class GroupExamplesTest {
     List<RaftNode<Applied<Long>>> shards = new ArrayList<>();
     for (int self = 1; self <= 3; self++) {
       start(self);
-      hosts.get(self - 1).group(1, new Total());
-      shards.add(hosts.get(self - 1).group(7, new Total()));
+      hosts.get(self - 1).group(1, new Locks());
+      shards.add(hosts.get(self - 1).group(7, new Locks()));
     }
     awaitSettled(shards);
-    assertThat(add(shards.get(0), 5)).isEqualTo(5);
+    long token = run(shards.get(0), new Acquire("zoe", "printer", 3600));
     shards.get(0).takeSnapshot().get();
-    RaftNode<Applied<Long>> shard = shards.get(0);
-    shard.stopGroup().get(); // the host and its other groups go on
-    assertThat(add(hosts.get(0).group(7, new Total()), 2)).isEqualTo(7);
+    RaftNode<Applied<Long>> node = shards.get(0);
+    node.stopGroup().get(); // the host and its other groups go on
+    assertThat(run(hosts.get(0).group(7, new Locks()), new Release("zoe"))).isEqualTo(token);
 
     for (RaftHost host : hosts) {
       host.forceDeleteGroup(7).get();
@@ -94,7 +95,7 @@ class GroupExamplesTest {
     stop();
     start(1);
     assertThat(hosts.get(0).runningGroups()).containsExactly(1L);
-    assertThatThrownBy(() -> hosts.get(0).group(7, new Total()))
+    assertThatThrownBy(() -> hosts.get(0).group(7, new Locks()))
         .isInstanceOf(GroupDeletedException.class);
   }
 }
