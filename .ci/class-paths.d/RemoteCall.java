@@ -17,10 +17,10 @@ import java.nio.file.Path;
 
 /** A command and a query through balsa-remote, beside the application's Netty and Protobuf. */
 final class RemoteCall {
-  private static final Protocol<Long, Long, Long, Long> PROTOCOL =
+  static final Protocol<Long, Long, Long, Long> PROTOCOL =
       new Protocol<>(Codec.LONG, Codec.LONG, Codec.LONG, Codec.LONG);
 
-  private static final class Total extends TypedStateMachine<Long, Long, Long> {
+  static final class Total extends TypedStateMachine<Long, Long, Long> {
     private long total;
 
     Total() {
@@ -64,7 +64,7 @@ final class RemoteCall {
     }
   }
 
-  private static void call(int port, Certificates tls) throws Exception {
+  static void call(int port, Certificates tls) throws Exception {
     // Not by name: Cluster makes the JVM remember failed lookups forever.
     var builder = RemoteClient.builder("127.0.0.1:" + port);
     if (tls != null) {

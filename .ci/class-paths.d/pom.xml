@@ -11,6 +11,7 @@
     <module>netty-4.1</module>
     <module>netty-4.2</module>
     <module>netty-mixed</module>
+    <module>server</module>
     <module>spring-boot</module>
   </modules>
   <properties>

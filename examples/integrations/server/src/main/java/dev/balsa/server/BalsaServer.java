@@ -119,6 +119,14 @@ public final class BalsaServer<C, R, M extends TypedMachine<C, R>> implements Au
   }
 
   /**
+   * Has {@link #close} close a resource that uses the group, such as a web server: after readiness
+   * has failed, and before the group stops. The last one added closes first.
+   */
+  public void onClose(AutoCloseable resource) {
+    member.onClose(Objects.requireNonNull(resource, "resource"));
+  }
+
+  /**
    * Fails readiness, gives remote requests up to 5 s to finish, transfers leadership, and closes
    * the log and all ports. It blocks, so do not call it from a callback of a command or a read.
    */

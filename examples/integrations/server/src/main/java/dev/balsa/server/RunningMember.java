@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.server;
 
+import static dev.balsa.server.settings.Setting.DATA_DIR;
 import static dev.balsa.server.settings.Setting.ID;
 import static dev.balsa.server.settings.Setting.IMPORT_FROM;
 import static dev.balsa.server.settings.Setting.MANAGEMENT_BIND;
@@ -36,6 +37,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -54,7 +56,7 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 final class RunningMember implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(RunningMember.class);
+  private static final Logger LOG = LoggerFactory.getLogger(BalsaServer.class);
 
   final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
   final CompletableFuture<Void> terminated = new CompletableFuture<>();
@@ -108,6 +110,12 @@ final class RunningMember implements AutoCloseable {
     requireFreePorts();
     RaftHost host = factory.start(false);
     opened.push(host);
+    // Group 1 would be founded empty beside the data of a sharded service, or of another group id.
+    Set<Long> stored = host.storedGroups();
+    require(
+        stored.isEmpty() || stored.equals(Set.of(1L)),
+        DATA_DIR.property(),
+        "holds shards or a group whose id is not 1, and the server runs only group 1; start it with the program that wrote it");
     RaftNode<Applied<R>> node = factory.startGroup(host, machine);
     opened.push(new PodAdmission(factory, node, null));
 
@@ -239,6 +247,13 @@ final class RunningMember implements AutoCloseable {
   boolean isReady() {
     HostHealth started = health;
     return !isClosing && started != null && started.isReady();
+  }
+
+  synchronized void onClose(AutoCloseable resource) {
+    opened.push(resource);
+    if (isClosing) {
+      close();
+    }
   }
 
   @Override

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 /** What a server does as the owner of its process: help, signals and the exit code. */
 @NullMarked
 final class ServerProcess {
-  private static final Logger LOG = LoggerFactory.getLogger(ServerProcess.class);
+  private static final Logger LOG = LoggerFactory.getLogger(BalsaServer.class);
   private static final int FAILED = 1;
   private static final int WRONG_SETTING = 2;
   private static final int REFUSED_BY_PEERS = 5;
@@ -49,6 +49,8 @@ final class ServerProcess {
     }
     try (var server = builder.start(arguments)) {
       Runtime.getRuntime().addShutdownHook(new Thread(server::close, "balsa-shutdown"));
+      LOG.info(
+          "running as process {}; stop it with Ctrl-C or SIGTERM", ProcessHandle.current().pid());
       server.terminated().join();
       return 0;
     } catch (SettingException e) {

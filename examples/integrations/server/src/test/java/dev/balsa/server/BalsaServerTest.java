@@ -49,6 +49,7 @@ class BalsaServerTest extends Servers {
     var post = http(first, "/livez");
     post.setRequestMethod("POST");
     assertThat(post.getResponseCode()).isEqualTo(405);
+    first.onClose(() -> first.group().proposeOnce("last", 1L).get());
     first.close();
     first.terminated().get();
     assertThat(first.isReady()).isFalse();
@@ -57,7 +58,7 @@ class BalsaServerTest extends Servers {
     var settings =
         Map.of("id", 1, "data-dir", data(), "members", "1=127.0.0.1:0", "wal.segment-bytes", "1MB");
     try (var second = builder.start(settings)) {
-      assertThat(total(second)).isEqualTo(5);
+      assertThat(total(second)).isEqualTo(6);
     }
     assertThatThrownBy(() -> builder.start(settings)).hasMessageContaining("has already run");
   }
@@ -125,12 +126,17 @@ class BalsaServerTest extends Servers {
   }
 
   @Test
-  void opensABuildersLogInPlaceAndNeverFoundsBesideIt() throws Exception {
-    String address = FreePorts.address();
+  void refusesTheLogOfAnotherGroup() throws Exception {
+    writeWithBuilder(7, FreePorts.address());
+    assertThatThrownBy(this::start).hasMessageContaining("runs only group 1");
+  }
+
+  private void writeWithBuilder(long group, String address) throws Exception {
     Total machine = new Total();
     try (var node =
         RaftNode.<Applied<Long>>builder()
             .self(1)
+            .group(group)
             .storage(Wal.in(WalConfig.of(data()).withSegmentBytes(1 << 20)))
             .transport(NettyTransport.builder().bind(address).build())
             .stateMachine(machine)
@@ -140,6 +146,12 @@ class BalsaServerTest extends Servers {
       awaitSettled(List.of(node));
       TypedGroup.of(node, machine).proposeOnce("a", 7L).get();
     }
+  }
+
+  @Test
+  void opensABuildersLogInPlaceAndNeverFoundsBesideIt() throws Exception {
+    String address = FreePorts.address();
+    writeWithBuilder(1, address);
     try (var server = startReady("--members=1=" + address)) {
       assertThat(total(server)).isEqualTo(7);
     }

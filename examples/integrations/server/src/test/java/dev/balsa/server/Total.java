@@ -20,7 +20,11 @@ class Total extends TypedStateMachine<Long, Long, Long> {
   }
 
   public static void main(String[] args) {
-    server().run(args);
+    server()
+        .onStart(
+            server ->
+                server.onClose(() -> System.out.println("closing; ready: " + server.isReady())))
+        .run(args);
   }
 
   static BalsaServer.Builder<Long, Long, Total> server() {

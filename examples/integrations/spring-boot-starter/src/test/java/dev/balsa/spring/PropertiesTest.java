@@ -213,7 +213,7 @@ class PropertiesTest extends Applications {
   void everyPropertyHasMetadataAndIsInTheManual() throws IOException {
     String metadata =
         Files.readString(Path.of("target/classes/META-INF/spring-configuration-metadata.json"));
-    String page = Files.readString(Path.of("../../../docs/5-reference/spring-properties.md"));
+    String page = Files.readString(Path.of("../../../docs/5-reference/settings.md"));
     for (String name : PropertyNames.ALL) {
       assertThat(metadata).containsPattern("\"" + name + "\",[^}]*\"description\"");
       assertThat(page).contains("`" + name.replaceFirst("balsa\\.(node\\.)?", "") + "`");

@@ -17,6 +17,9 @@ final class Suggestions {
     if (plain.contains("ssl") || plain.contains("tls")) {
       return "for TLS, set cert-file, key-file and ca-file under balsa.peer and balsa.remote";
     }
+    if (plain.matches(".*(port|host|listen)") && !plain.endsWith("import")) {
+      return "the listen addresses are balsa.peer.bind, balsa.remote.bind and balsa.management.bind";
+    }
     if (plain.equals("enabled") || plain.equals("probes")) {
       return "only the Spring Boot starter has it, so remove it";
     }

@@ -119,6 +119,14 @@ class SettingsReaderTest {
   }
 
   @Test
+  void everySettingIsInTheManual() throws IOException {
+    String page = Files.readString(Path.of("../../../docs/5-reference/settings.md"));
+    for (Setting each : Setting.values()) {
+      assertThat(page).contains("`" + each.key.replaceFirst("^node\\.", "") + "`");
+    }
+  }
+
+  @Test
   void onlyDevSuppliesAMemberAndGrantsAdministration() {
     Settings plain = SettingsReader.read(Map.of(), Map.of(), List.of());
     assertThat(List.of(ID, DATA_DIR, MEMBERS, REMOTE_BIND, MANAGEMENT_BIND)).noneMatch(plain::has);
