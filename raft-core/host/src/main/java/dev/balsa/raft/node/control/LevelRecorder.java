@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * On the leader, logs the group's feature level as a command, because a state machine does not see
- * configurations. The entry is appended before the next command, or when the group is idle.
+ * configurations. The entry is appended before the next command or time entry, or when the group is
+ * idle.
  *
  * <p>It need not wait for the raise to commit: it follows the raise in this leader's log, so it is
  * never applied without it.
@@ -84,7 +85,7 @@ public final class LevelRecorder implements GroupPart {
         && (appendedTerm != status.hardState().term() || appendedLevel < level);
   }
 
-  private @Nullable Refusal appendIfMissing() {
+  @Nullable Refusal appendIfMissing() {
     if (!settings.lacksFeatureLevel(HostSettings.FEATURE_LEVEL) || !isMissing(core.status())) {
       return null;
     }

@@ -43,6 +43,7 @@ public final class TimeStamper implements GroupPart {
   private final MemberPolls polls;
   private final MachineControl control;
   private final MemberTime time;
+  private final @Nullable LevelRecorder levels;
   private final Runnable wake;
   private final Runnable releaseProposals;
 
@@ -80,6 +81,7 @@ public final class TimeStamper implements GroupPart {
       GroupHandle group,
       GroupCore core,
       MemberPolls polls,
+      @Nullable LevelRecorder levels,
       Runnable wake,
       Runnable releaseProposals) {
     this.context = context;
@@ -87,6 +89,7 @@ public final class TimeStamper implements GroupPart {
     this.core = core;
     this.polls = polls;
     this.control = polls.control();
+    this.levels = levels;
     this.wake = wake;
     this.releaseProposals = releaseProposals;
     this.time = new MemberTime(context, group, polls);
@@ -264,6 +267,10 @@ public final class TimeStamper implements GroupPart {
   private @Nullable Refusal stamp(QuorumClock known) {
     if (stampIndex != 0 && known.elapsed() == 0 && known.floor() <= stampFloor) {
       return null;
+    }
+    // Otherwise a new group's first onTime would run under the rules of level 0.
+    if (levels != null) {
+      var unused = levels.appendIfMissing(); // what makes the core refuse it also refuses the time
     }
     byte[] entry =
         hasLevelThree

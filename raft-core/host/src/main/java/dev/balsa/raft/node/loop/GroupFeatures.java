@@ -179,6 +179,8 @@ public final class GroupFeatures<R> {
     placement.avoid(odd::isOdd);
     placement.leaveWhile(
         () -> suspension.isLasting() && (skips == null || !skips.isHaltedWithPeers()));
+    LevelRecorder levels =
+        settings == null ? null : new LevelRecorder(core, settings, sleep::onActivity);
     // A new feature adds its line here. Parts are called in this order, and stopped in reverse.
     this.parts =
         new PartTable(
@@ -205,14 +207,20 @@ public final class GroupFeatures<R> {
             sleep,
             shapes,
             firstRaise,
-            settings == null ? null : new LevelRecorder(core, settings, sleep::onActivity),
+            levels,
             control == null || shapes == null
                 ? null
                 : new SettingsRecorder(context, loop, core, queries, shapes, control, hooks),
             timePolls == null
                 ? null
                 : new TimeStamper(
-                    context, loop, core, timePolls, sleep::onActivity, clients::releaseProposals),
+                    context,
+                    loop,
+                    core,
+                    timePolls,
+                    levels,
+                    sleep::onActivity,
+                    clients::releaseProposals),
             readClock,
             control == null || control.supportedVersion() == 1
                 ? null
