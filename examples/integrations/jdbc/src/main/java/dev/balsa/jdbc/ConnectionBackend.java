@@ -2,6 +2,7 @@
 package dev.balsa.jdbc;
 
 import dev.balsa.jdbc.connection.Backend;
+import dev.balsa.jdbc.connection.LibraryRefusals;
 import dev.balsa.jdbc.connection.Rows;
 import dev.balsa.raft.service.RejectedException;
 import java.lang.reflect.InvocationTargetException;
@@ -17,27 +18,35 @@ import java.sql.Statement;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.Arrays;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs the statements of a machine's JDBC connection through {@link Statements}, as those of {@code
- * update} and {@code query}, and reports their failures as JDBC does. Not thread-safe, but for
- * {@link #requireCall}.
+ * update} and {@code query}, and reports their failures as JDBC does. Not thread-safe, but for the
+ * methods that check the calling thread.
  */
 @NullMarked
 final class ConnectionBackend implements Backend {
+  private static final Logger LOG = LoggerFactory.getLogger(JdbcMachine.class);
+  private static final int TRANSACTIONS_LEVEL = 6;
   private static final int MAX_CAUSES = 32;
   private static final Object[] NO_PARAMETERS = {};
 
   private final SqlDatabase database;
   private final BooleanSupplier isInCall;
   private final Supplier<Statements> statements;
+  private final Set<String> warnings = new HashSet<>();
   private boolean isUsedByCommand;
+  private boolean hasCheckedZone;
   private boolean allowsJdbcDates;
 
   ConnectionBackend(
@@ -61,6 +70,11 @@ final class ConnectionBackend implements Backend {
         if (isUsedByCommand && cause instanceof RejectedException rejection) {
           throw rejection;
         }
+        String refusal = hasTransactions() ? LibraryRefusals.ofFailure(cause) : null;
+        if (refusal != null) {
+          statements.get().requireUsable(); // the first rejection is the command's result
+          throw Violation.refused(refusal).toRejection();
+        }
         isUsedByCommand |= cause instanceof SQLFeatureNotSupportedException; // needs no statement
         cause = cause.getCause();
       }
@@ -82,7 +96,60 @@ final class ConnectionBackend implements Backend {
           "08003");
     }
     isUsedByCommand = true;
+    maybeWarnOfZone();
     return statements.get().currentIndex();
+  }
+
+  private void maybeWarnOfZone() {
+    if (!hasCheckedZone && !isUtc()) {
+      LOG.warn(
+          "the machine's JDBC connection is used in the time zone {}. SQL libraries convert times with the JVM's zone, so members in different zones can store different rows; start all members with -Duser.timezone=UTC",
+          ZoneId.systemDefault());
+    }
+    hasCheckedZone = true;
+  }
+
+  /**
+   * A call outside an entry has no replicated result, so it needs no level. It must not either: a
+   * new group calls nextDeadline, and can serve reads, before it has logged its level.
+   */
+  @Override
+  public boolean hasTransactions() {
+    return isInCall.getAsBoolean()
+        && (statements.get().currentIndex() == 0
+            || statements.get().featureLevel() >= TRANSACTIONS_LEVEL);
+  }
+
+  @Override
+  public long callNumber() {
+    return statements.get().call().number;
+  }
+
+  @Override
+  public long writesInCall() {
+    return statements.get().call().writes;
+  }
+
+  @Override
+  public void rollBackWrites() throws SQLException {
+    if (statements.get().isInCommand()) {
+      // It does not throw, or the library would hide the failure that has caused the rollback.
+      statements.get().call().hasRolledBack = true;
+      return;
+    }
+    SQLException failure =
+        new SQLException(
+            "only the writes of a command can be undone; in onTime, check all conditions before the first write");
+    throw statements.get().currentIndex() == 0
+        ? failure
+        : asSqlException(statements.get().stop("cannot roll back", failure));
+  }
+
+  @Override
+  public void warnOnce(String text) {
+    if (isInCall.getAsBoolean() && warnings.add(text)) {
+      LOG.warn("{}", text);
+    }
   }
 
   @Override
@@ -91,6 +158,10 @@ final class ConnectionBackend implements Backend {
       throws SQLException {
     try {
       statements.get().requireUsable(); // the first rejection is the command's result
+      String refusal = hasTransactions() ? LibraryRefusals.ofStatement(text) : null;
+      if (refusal != null) {
+        throw refuse(refusal);
+      }
       Statements.Parsed statement = statements.get().parse(text);
       Sql.Execution<Result> plain = prepared -> run(prepared, statement.isWrite(), maxRows);
       if (keys == null || !statement.isWrite()) {

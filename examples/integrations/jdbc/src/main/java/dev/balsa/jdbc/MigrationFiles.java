@@ -5,6 +5,7 @@ import dev.balsa.raft.service.Migration;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.math.BigInteger;
 import java.net.JarURLConnection;
 import java.net.URISyntaxException;
 import java.net.URL;
@@ -18,14 +19,20 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The schema and migrations of a {@link JdbcMachine}, from a class path folder of files that are
@@ -35,18 +42,35 @@ import org.jspecify.annotations.NullMarked;
  * <p>Versions are whole numbers from 1, and may have gaps. Subfolders are included, and so is the
  * same folder in other jars. Files are UTF-8, or UTF-16 with a byte order mark, and have at most 16
  * MiB. Line endings, a byte order mark and the letter case of {@code .sql} make no difference.
- * Files with another suffix are ignored. Flyway's placeholders are not replaced.
+ *
+ * <p>Flyway's placeholders are not replaced, and its Java and script migrations do not run. Loading
+ * logs a warning for each. A raise past such a migration is refused, unless the group is new or a
+ * SQL file has the same version. All other files are ignored.
  *
  * <p><b>Threads.</b> Immutable.
  */
 @NullMarked
 public final class MigrationFiles {
+  private static final Logger LOG = LoggerFactory.getLogger(MigrationFiles.class);
   private static final Pattern NAME = Pattern.compile("V0*([1-9]\\d{0,9})(__.*)?\\.(?i:sql)");
+  private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{[^{}\\p{Cc}]{1,100}}");
+
+  /** The groups are the whole part of the version and the rest. A nested class does not match. */
+  private static final Pattern PROGRAM =
+      Pattern.compile(
+          "(?:R(?=__)|V(\\d+)((?:[._]\\d+)*))(?:__[^$\\p{Cc}]*)?\\.(?:class|java|kt|sh|bash|py|ps1|bat|cmd)");
+
+  private static final int MAX_NAMED_PLACEHOLDERS = 20;
   private static final int MAX_FILE_BYTES = 16 << 20;
 
   private record Script(String name, String text) {}
 
   private final NavigableMap<Integer, Script> scripts = new TreeMap<>();
+
+  /** The Java and script migrations, by the first version that needs each. */
+  private final Map<Integer, String> unsupported = new TreeMap<>();
+
+  private final Set<String> otherFiles = new TreeSet<>();
 
   private MigrationFiles() {}
 
@@ -83,6 +107,8 @@ public final class MigrationFiles {
           "the class path has no SQL file in the folder \"%s\"; check the name, and that the jar has the files and an entry for the folder"
               .formatted(folder));
     }
+    files.scripts.values().forEach(MigrationFiles::warnOfPlaceholders);
+    files.otherFiles.forEach(files::checkOtherFile);
     return files;
   }
 
@@ -94,7 +120,10 @@ public final class MigrationFiles {
   /** The versions from 2 on, in order, for {@code Versioned.migrations}. */
   public List<Migration> migrations() {
     return scripts.tailMap(2).entrySet().stream()
-        .map(script -> Migration.sql(script.getKey(), script.getValue().text))
+        .map(
+            script ->
+                Migration.sql(script.getKey(), script.getValue().text)
+                    .withSource(new Migration.Source(script.getValue().name, unsupported)))
         .toList();
   }
 
@@ -108,6 +137,8 @@ public final class MigrationFiles {
       for (Path file : paths.filter(path -> !Files.isDirectory(path)).sorted().toList()) {
         if (isSql(file.toString())) {
           add(String.valueOf(file.getFileName()), Files.newInputStream(file));
+        } else {
+          otherFiles.add(String.valueOf(file.getFileName()));
         }
       }
     }
@@ -119,11 +150,50 @@ public final class MigrationFiles {
       String prefix = connection.getEntryName();
       for (JarEntry entry : Collections.list(jar.entries())) {
         String name = entry.getName();
+        String file = name.substring(name.lastIndexOf('/') + 1);
         if (name.startsWith(prefix) && isSql(name)) {
-          add(name.substring(name.lastIndexOf('/') + 1), jar.getInputStream(entry));
+          add(file, jar.getInputStream(entry));
+        } else if (name.startsWith(prefix)) {
+          otherFiles.add(file);
         }
       }
     }
+  }
+
+  private static void warnOfPlaceholders(Script script) {
+    List<String> found =
+        PLACEHOLDER
+            .matcher(script.text)
+            .results()
+            .map(MatchResult::group)
+            .distinct()
+            .limit(MAX_NAMED_PLACEHOLDERS)
+            .toList();
+    if (!found.isEmpty()) {
+      LOG.warn(
+          "the migration file {} has the placeholders {}, which Balsa does not replace; write their values into the file, or correct the rows in a new migration if it has run",
+          script.name,
+          found);
+    }
+  }
+
+  private void checkOtherFile(String name) {
+    Matcher parts = PROGRAM.matcher(name);
+    if (!parts.matches()) {
+      return;
+    }
+    if (parts.group(1) != null) {
+      int whole =
+          new BigInteger(parts.group(1)).min(BigInteger.valueOf(Integer.MAX_VALUE - 1)).intValue();
+      boolean isWhole = parts.group(2).matches("[._0]*");
+      if (isWhole && scripts.containsKey(whole)) {
+        return; // it has been rewritten in SQL
+      }
+      unsupported.putIfAbsent(isWhole ? whole : whole + 1, name);
+    }
+    LOG.warn(
+        "the migration {} is not SQL, so Balsa does not run it; replace it with a .sql file, which needs a new version if a group is already past it",
+        name);
   }
 
   private static boolean isSql(String name) {

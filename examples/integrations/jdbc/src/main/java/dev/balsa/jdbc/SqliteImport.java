@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.raft.service.Migration;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * its place by a rename.
  */
 @NullMarked
-record SqliteImport(Schema schema, boolean isTimed, boolean isStrict) {
+record SqliteImport(Schema schema, List<Migration> pending, boolean isTimed, boolean isStrict) {
   private static final Logger LOG = LoggerFactory.getLogger(JdbcMachine.class);
 
   /** The objects and columns of a database, without the text that has defined them. */
@@ -101,6 +102,7 @@ record SqliteImport(Schema schema, boolean isTimed, boolean isStrict) {
     new StepRules(schema, isTimed).check(0, isStrict);
     try (Sql sql = schema.database().connect(copy);
         Sql model = new Sql(DriverManager.getConnection("jdbc:sqlite::memory:"))) {
+      FlywayHistory.requireNotRun(sql, pending);
       checkDefinitions(sql);
       Set<String> found = new TreeSet<>(sql.strings(PARTS));
       int done = 0;
@@ -125,6 +127,7 @@ record SqliteImport(Schema schema, boolean isTimed, boolean isStrict) {
         throw new SQLException(mismatch(missing));
       }
       checkTables(sql);
+      ImportedTimes.warn(sql);
       sql.update("UPDATE balsa_state SET applied_index = 1");
       sql.commit();
     }

@@ -8,12 +8,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.simulator.kit.TestMachine;
 import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
+import java.net.URISyntaxException;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.FileSystems;
@@ -21,6 +23,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -30,6 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.Logger;
 import org.springframework.boot.loader.launch.JarLauncher;
 
 class MigrationFilesTest {
@@ -92,6 +96,80 @@ class MigrationFilesTest {
       assertThat(files.latestVersion()).isEqualTo(10);
     }
     assertThat(load("db", "library").schema()).isEmpty();
+  }
+
+  @Test
+  void placeholdersAndMigrationsThatCannotRunAreNamed() throws IOException {
+    write("app/db/V1__tables.sql", "'${owner}' '$.path' '${owner}'");
+    write("app/db/V9__rewritten.sql", "${flyway:user}");
+    for (String name :
+        List.of(
+            "V2__Copy.class",
+            "V2__Copy$1.class",
+            "old/V3_1__Fix.class",
+            "V6__load.sh",
+            "V9__Old.class",
+            "R__View.class",
+            "Values.class")) {
+      write("app/db/" + name, "");
+    }
+    jar("app.jar", "app");
+    for (String root : List.of("app", "app.jar")) {
+      try (CapturedLog output = new CapturedLog()) {
+        assertThat(load("db", root).migrations().get(0).source().unsupported())
+            .isEqualTo(Map.of(2, "V2__Copy.class", 4, "V3_1__Fix.class", 6, "V6__load.sh"));
+        assertThat(output.text())
+            .hasLineCount(6)
+            .contains(
+                "V1__tables.sql has the placeholders [${owner}]",
+                "${flyway:user}",
+                "V2__Copy.class",
+                "R__View.class");
+      }
+    }
+  }
+
+  private Supplier<Scripted> release() throws IOException {
+    MigrationFiles files = load("db", "app");
+    return () ->
+        new Scripted(
+            SqlDatabase.sqlite(),
+            List.of(files.schema()),
+            files.migrations().toArray(Migration[]::new));
+  }
+
+  @Test
+  void aRaisePastAJavaMigrationIsRefusedUntilItIsRewritten() throws IOException {
+    write("app/db/V1__items.sql", "CREATE TABLE items (old TEXT)");
+    try (var test = TestMachine.start(Codec.STRING, release())) {
+      test.apply("INSERT INTO items VALUES ('tea')");
+      write("app/db/V2__add.sql", "ALTER TABLE items ADD name TEXT");
+      write("app/db/V3__Copy.class", "");
+      write("app/db/V4__drop.sql", "ALTER TABLE items DROP old");
+      test.restart(release());
+      assertThatThrownBy(() -> test.raiseVersion(4)).hasMessageContaining("V3__Copy.class");
+      test.raiseVersion(2);
+      assertThatThrownBy(() -> test.raiseVersion(3)).hasMessageContaining("V3__Copy.class");
+
+      write("app/db/V3__copy.sql", "UPDATE items SET name = old");
+      test.restart(release());
+      test.raiseVersion(4);
+      assertThat(test.<List<String>>read(items -> items.rows("SELECT * FROM items")))
+          .containsExactly("tea");
+    }
+  }
+
+  @Test
+  void aNewGroupPassesAJavaMigrationAndCanBeRaisedLater() throws IOException {
+    write("app/db/V2__Copy.class", "");
+    write("app/db/V3__items.sql", "CREATE TABLE items (name TEXT)");
+    try (var test = TestMachine.start(Codec.STRING, release())) {
+      assertThat(test.apply("INSERT INTO items VALUES ('tea')")).isEqualTo(1);
+      write("app/db/V4__add.sql", "ALTER TABLE items ADD size INT");
+      test.restart(release());
+      test.raiseVersion(4);
+      assertThat(test.apply("UPDATE items SET size = 1")).isEqualTo(1);
+    }
   }
 
   @ParameterizedTest
@@ -160,6 +238,10 @@ class MigrationFilesTest {
     }
   }
 
+  private static Path jarOf(Class<?> type) throws URISyntaxException {
+    return Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI());
+  }
+
   private void copyClass(Class<?> type) throws IOException {
     String path = type.getName().replace('.', '/') + ".class";
     try (var in = type.getResourceAsStream("/" + path)) {
@@ -177,12 +259,12 @@ class MigrationFilesTest {
     copyClass(Application.class);
     copyClass(MigrationFiles.class);
     copyClass(Migration.class);
+    copyClass(Migration.Source.class);
+    Files.copy(jarOf(Logger.class), directory.resolve("app/BOOT-INF/lib/slf4j-api.jar"));
     copyClass(MigrationFiles.class.getDeclaredClasses()[0]);
     Path manifest = write("manifest", "Start-Class: " + Application.class.getName() + "\n");
     // The launcher takes the jar that holds its own class for the application.
-    Path loader =
-        Path.of(JarLauncher.class.getProtectionDomain().getCodeSource().getLocation().toURI());
-    try (var from = FileSystems.newFileSystem(loader);
+    try (var from = FileSystems.newFileSystem(jarOf(JarLauncher.class));
         var files = Files.walk(from.getPath("/org"))) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
         write("app" + file, Files.readAllBytes(file));

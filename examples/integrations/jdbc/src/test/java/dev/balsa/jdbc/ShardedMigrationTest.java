@@ -22,6 +22,7 @@ import dev.balsa.raft.wal.WalConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -71,7 +72,8 @@ class ShardedMigrationTest {
     shards =
         Shards.<String, Long, Scripted>on(
                 host, Codec.STRING, id -> new Scripted(SqlDatabase.sqlite(), STEPS, migrations))
-            .supportedVersion(1 + migrations.length)
+            .supportedVersion(
+                migrations.length == 0 ? 1 : migrations[migrations.length - 1].version())
             .start();
   }
 
@@ -125,6 +127,23 @@ class ShardedMigrationTest {
     deploy(RIGHT);
     get(shards.raiseVersion(2));
     call(2, NEW_COMMAND);
+  }
+
+  private static Migration afterJavaMigration(int version, String statement) {
+    Map<Integer, String> skipped = Map.of(version - 1, "V" + (version - 1) + "__Copy.class");
+    return Migration.sql(version, statement).withSource(new Migration.Source("", skipped));
+  }
+
+  @Test
+  void onlyNewShardsPassAJavaMigration() throws Exception {
+    deploy(afterJavaMigration(3, ADD));
+    for (long shard = 1; shard <= 2; shard++) {
+      get(shards.create(shard, Set.of(1L)));
+      call(shard, NEW_COMMAND);
+    }
+    deploy(afterJavaMigration(3, ADD), afterJavaMigration(5, "DELETE FROM notes"));
+    assertThatThrownBy(() -> get(shards.raiseVersion(5))).hasMessageContaining("V4__Copy.class");
+    assertThat(shards.catalog().applicationVersion()).isEqualTo(3);
   }
 
   @Test

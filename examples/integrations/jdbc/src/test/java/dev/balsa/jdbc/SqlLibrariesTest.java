@@ -138,7 +138,7 @@ public class SqlLibrariesTest {
     }
   }
 
-  /** The example of docs/3-build/databases.md. */
+  /** The example of docs/3-build/sql-libraries.md. */
   private static final class Counter extends JdbcMachine<String, Long> {
     private final JdbcClient jdbc;
 

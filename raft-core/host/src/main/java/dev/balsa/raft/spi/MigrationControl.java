@@ -2,6 +2,7 @@
 package dev.balsa.raft.spi;
 
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
@@ -35,7 +36,8 @@ public interface MigrationControl {
 
   /**
    * Why the pending migrations up to this version have failed on an empty copy of this replica's
-   * schema; null if they have not. It is known from the start, so the call does no work.
+   * schema, or would skip a file that cannot run; otherwise null. It is known from the start, so
+   * the call does no work.
    */
   default @Nullable String trialFailure(int version) {
     return null;
@@ -55,6 +57,9 @@ public interface MigrationControl {
 
   /** Sets where a catalog finds its {@link #shards}. */
   default void trackShards(Supplier<@Nullable Map<Long, MachineControl>> shards) {}
+
+  /** Sets how a shard finds out whether it is still being created, and so has no data. */
+  default void trackCreation(BooleanSupplier isBeingCreated) {}
 
   /** Whether this command may run a migration. */
   boolean isMigration(byte[] command);

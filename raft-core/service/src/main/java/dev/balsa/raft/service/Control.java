@@ -43,6 +43,9 @@ final class Control implements MachineControl {
    */
   @Nullable Thread caller;
 
+  /** Counts the calls of the application's code. Not replicated. */
+  long calls;
+
   int appliedVersion = 1;
   final RecordedSettings settings;
   final ShapeGate gate;
@@ -172,6 +175,7 @@ final class Control implements MachineControl {
 
   private boolean maybeFire(long deadline) throws Exception {
     if (machine instanceof Timed timed && machine.skips.postpone(deadline) <= time) {
+      calls++;
       timed.onTime(Instant.ofEpochMilli(time));
       return true;
     }
@@ -199,6 +203,7 @@ final class Control implements MachineControl {
   }
 
   private long nextDeadline() throws Exception {
+    calls++;
     Instant deadline =
         machine instanceof Timed timed ? timed.nextDeadline().orElse(LATEST) : LATEST;
     if (!deadline.isBefore(LATEST)) {
@@ -240,6 +245,7 @@ final class Control implements MachineControl {
 
   @Override
   public void runReads(long epochMillis, Runnable reads) {
+    calls++;
     readTime = epochMillis;
     isReading = true;
     Thread outer = enter();

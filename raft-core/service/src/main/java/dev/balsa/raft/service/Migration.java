@@ -2,6 +2,7 @@
 package dev.balsa.raft.service;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +17,8 @@ public final class Migration {
   private final int version;
   private final List<String> statements;
 
+  private final Source source;
+
   /** Null for SQL, and in a log entry. */
   final @Nullable Action action;
 
@@ -25,7 +28,27 @@ public final class Migration {
     void run() throws Exception;
   }
 
+  /**
+   * Internal: what a loader of migration files has found. It is neither logged nor compared.
+   *
+   * @param file the name of the migration's file; empty if it has none
+   * @param unsupported the files in its folder that cannot run, by the first version that needs
+   *     each
+   * @hidden
+   */
+  @SuppressWarnings("InvalidBlockTag") // javadoc knows @hidden
+  public record Source(String file, Map<Integer, String> unsupported) {
+    /** Copies the map. */
+    public Source {
+      unsupported = Map.copyOf(unsupported);
+    }
+  }
+
   Migration(int version, List<String> statements, @Nullable Action action) {
+    this(version, statements, action, new Source("", Map.of()));
+  }
+
+  private Migration(int version, List<String> statements, @Nullable Action action, Source source) {
     if (version < 2) {
       throw new IllegalArgumentException(
           "a migration's version must be at least 2, because groups start at 1, but is " + version);
@@ -33,6 +56,7 @@ public final class Migration {
     this.version = version;
     this.statements = List.copyOf(statements);
     this.action = action;
+    this.source = source;
   }
 
   /**
@@ -70,5 +94,25 @@ public final class Migration {
   /** Its SQL; empty for a method. */
   public List<String> statements() {
     return statements;
+  }
+
+  /**
+   * Internal: a copy with this source.
+   *
+   * @hidden
+   */
+  @SuppressWarnings("InvalidBlockTag") // javadoc knows @hidden
+  public Migration withSource(Source origin) {
+    return new Migration(version, statements, action, origin);
+  }
+
+  /**
+   * Internal: where it was loaded from.
+   *
+   * @hidden
+   */
+  @SuppressWarnings("InvalidBlockTag") // javadoc knows @hidden
+  public Source source() {
+    return source;
   }
 }

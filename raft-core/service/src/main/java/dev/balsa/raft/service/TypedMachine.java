@@ -149,6 +149,15 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
   }
 
   /**
+   * A number that changes before each call of {@code apply}, {@code onTime} and {@code
+   * nextDeadline}, and before each batch of reads. It shows a base class for a database when to
+   * reset what belongs to one call. It differs between members. Only for the calling thread.
+   */
+  protected final long currentMachineCallNumber() {
+    return control.calls;
+  }
+
+  /**
    * Whether to skip the entry at {@code index}, which does not decode. By default none is skipped:
    * the member stops there, and continues once it runs code that reads the entry. Return true only
    * for an index that no member can decode, and on all members, or they diverge.
@@ -250,6 +259,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
   }
 
   private R execute(C command, long index) throws Exception {
+    control.calls++;
     table.replays.beginCommand();
     try {
       return aroundCommand(() -> applyAndBlame(command, index));

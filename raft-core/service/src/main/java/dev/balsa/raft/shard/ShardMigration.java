@@ -53,8 +53,12 @@ final class ShardMigration {
     return cluster.node().applicationVersion() < supported
         && cluster.wantedLevel() >= MigrationControl.FEATURE_LEVEL
         && isNeededFor(supported)
-        && cluster.catalog().shards.values().stream()
-            .allMatch(each -> each.phase() == Phase.CREATING && !each.isAdopted());
+        && cluster.catalog().shards.values().stream().allMatch(ShardMigration::isNew);
+  }
+
+  /** Whether the shard is being created without any data. */
+  static boolean isNew(@Nullable Placement shard) {
+    return shard != null && shard.phase() == Phase.CREATING && !shard.isAdopted();
   }
 
   /** Raises the catalog to the highest version, up to this one, that all hosts support. */
@@ -99,7 +103,7 @@ final class ShardMigration {
       return report(version, RefusedException.MIGRATION_REFUSED, reason);
     }
     // A majority founds a new shard, so that cannot wait for the answers of all replicas.
-    if (shard.phase() == Phase.CREATING && !shard.isAdopted()) {
+    if (isNew(shard)) {
       String mistake = machine.trialFailure(version);
       return mistake == null
           ? node.proposeChecked(CheckedEntry.of(control.versionEntry(version)))

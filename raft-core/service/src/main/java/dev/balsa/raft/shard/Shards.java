@@ -736,7 +736,7 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
       }
       Cluster cluster = new Cluster(host, catalog, node, new Dispatcher(catalog, node));
       LocalReplicas<R, M> replicas =
-          new LocalReplicas<>(cluster, id -> checked(machines.apply(id), catalog), onStart);
+          new LocalReplicas<>(cluster, id -> checked(id, machines.apply(id), catalog), onStart);
       node.machineControl()
           .flatMap(MachineControl::migrationControl)
           .orElseThrow()
@@ -747,7 +747,7 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
     }
 
     /** A raise trusts the host's version, and would stop a machine that runs less. */
-    private M checked(M machine, Catalog catalog) {
+    private M checked(long id, M machine, Catalog catalog) {
       int stated = catalog.supportedVersion();
       int supported =
           machine
@@ -768,7 +768,11 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
       machine
           .machineControl()
           .flatMap(MachineControl::migrationControl)
-          .ifPresent(migrations -> migrations.runAsShardOf(ofCatalog));
+          .ifPresent(
+              migrations -> {
+                migrations.runAsShardOf(ofCatalog);
+                migrations.trackCreation(() -> ShardMigration.isNew(catalog.shards.get(id)));
+              });
       return machine;
     }
   }

@@ -28,6 +28,24 @@ public interface Backend {
   long requireCall() throws SQLException;
 
   /**
+   * Whether Balsa is calling the machine on this thread, and that call may use transactions. One
+   * that applies a log entry needs feature level 6.
+   */
+  boolean hasTransactions();
+
+  /** Differs for each call of the machine. */
+  long callNumber();
+
+  /** How many writes the current call has run, through any connection or {@code update}. */
+  long writesInCall();
+
+  /** Rejects the command if {@code apply} returns. Outside a command, it halts this member. */
+  void rollBackWrites() throws SQLException;
+
+  /** Logs a fixed text, unless the machine has done so before or is not being called. */
+  void warnOnce(String text);
+
+  /**
    * Checks and runs one statement.
    *
    * @param keys the generated keys to return: null for none, the names or indexes of their columns,

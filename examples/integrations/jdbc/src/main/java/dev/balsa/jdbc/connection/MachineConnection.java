@@ -15,17 +15,19 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A machine's Connection, with its DataSource and metadata. They have no state, so nothing that one
- * call sets can affect a later one on some members only. Not part of the API.
+ * A machine's Connection, with its DataSource and metadata. Their state ends with each call, so
+ * nothing that one call sets can affect a later one on some members only. Not part of the API.
  */
 @NullMarked
 public final class MachineConnection {
   private final Backend backend;
+  private final Transaction transaction;
   private final Connection connection = Proxies.of(Connection.class, this::onConnection);
 
   /** Does not call the backend yet. */
   public MachineConnection(Backend backend) {
     this.backend = backend;
+    this.transaction = new Transaction(backend);
   }
 
   /** Always the same object. */
@@ -33,13 +35,19 @@ public final class MachineConnection {
     return connection;
   }
 
-  /** Creates a DataSource that returns {@link #connection}. */
+  /**
+   * Creates a DataSource. Where transactions work, each of its connections has its own: otherwise
+   * the commit of an inner transaction would hide the outer one's writes from its rollback.
+   */
   public DataSource newDataSource() {
     return Proxies.of(
         DataSource.class,
         (method, arguments) ->
             switch (method.getName()) {
-              case "getConnection" -> connection;
+              case "getConnection" ->
+                  backend.hasTransactions()
+                      ? new MachineConnection(backend).connection
+                      : connection;
               case "getLoginTimeout" -> 0;
               case "getLogWriter", "setLogWriter", "setLoginTimeout" -> null;
               default -> throw Proxies.unsupported(method);
@@ -55,12 +63,15 @@ public final class MachineConnection {
           new MachineStatement(
                   backend, connection, (String) arguments[0], MachineStatement.keysIn(arguments))
               .as(PreparedStatement.class);
-      // A caller that ignored a failed rollback would keep writes that it meant to undo.
-      case "commit", "rollback", "setSavepoint", "releaseSavepoint" ->
-          throw backend.refuse(
-              "Balsa's connection cannot %s, because each command is atomic already; remove the transaction, and throw a RejectedException to undo the command"
-                  .formatted(method.getName()));
-      case "setAutoCommit" -> requireNoChange(method, arguments[0].equals(false));
+      case "getAutoCommit",
+          "setAutoCommit",
+          "commit",
+          "rollback",
+          "setSavepoint",
+          "releaseSavepoint" ->
+          backend.hasTransactions()
+              ? onTransaction(method, arguments)
+              : withoutTransactions(method, arguments);
       case "setSchema", "setCatalog" ->
           requireNoChange(method, arguments[0] == null || arguments[0].equals(schema));
       case "close",
@@ -72,7 +83,7 @@ public final class MachineConnection {
           "setReadOnly",
           "setTransactionIsolation" ->
           null;
-      case "getAutoCommit", "isClosed", "isReadOnly" -> false;
+      case "isClosed", "isReadOnly" -> false;
       case "isValid" -> true;
       case "getCatalog" -> null;
       case "getSchema" -> schema;
@@ -87,6 +98,39 @@ public final class MachineConnection {
     };
   }
 
+  private @Nullable Object onTransaction(Method method, Object[] arguments) throws SQLException {
+    String name = method.getName();
+    if (name.equals("getAutoCommit")) {
+      return transaction.isAutoCommit();
+    } else if (name.equals("setAutoCommit")) {
+      transaction.setAutoCommit((Boolean) arguments[0]);
+    } else if (name.equals("commit")) {
+      transaction.commit();
+    } else if (name.equals("rollback") && arguments.length == 0) {
+      transaction.rollBack();
+    } else {
+      // An undo repeats the earlier writes of the batch, and batches differ between members.
+      throw backend.refuse(LibraryRefusals.SAVEPOINT);
+    }
+    return null;
+  }
+
+  /** Outside a call, and below level 6. Results store these refusals, so their texts must stay. */
+  private @Nullable Object withoutTransactions(Method method, Object[] arguments)
+      throws SQLException {
+    backend.warnOnce(
+        "transactions of SQL libraries need feature level 6. Until then, commit and rollback reject their command, and JDBI's useTransaction undoes nothing; upgrade all members, and run 'balsa-admin raise-level'");
+    return switch (method.getName()) {
+      case "getAutoCommit" -> false;
+      case "setAutoCommit" -> requireNoChange(method, arguments[0].equals(false));
+      // A caller that ignored a failed rollback would keep writes that it meant to undo.
+      default ->
+          throw backend.refuse(
+              "Balsa's connection cannot %s, because each command is atomic already; remove the transaction, and throw a RejectedException to undo the command"
+                  .formatted(method.getName()));
+    };
+  }
+
   private static @Nullable Object requireNoChange(Method setter, boolean changesNothing)
       throws SQLException {
     if (!changesNothing) {
@@ -95,13 +139,26 @@ public final class MachineConnection {
     return null;
   }
 
-  /** The driver's own answers hold paths and versions, which differ between members. */
+  private SQLException refuseCatalog(Method method) {
+    String reason =
+        "Balsa's connection does not support DatabaseMetaData.%s, because the catalog can differ between members; name the tables and columns in the code"
+            .formatted(method.getName());
+    // A library may ask once per process, so a refusal that it swallows must not affect the result.
+    if (backend.hasTransactions()) {
+      return Proxies.unsupported(reason);
+    }
+    backend.warnOnce(
+        "below feature level 6, a request for table metadata rejects its command. A library that asks only once makes the members differ after a restart; run 'balsa-admin raise-level', or call withoutTableColumnMetaDataAccess() on each SimpleJdbcInsert");
+    return backend.refuse(reason);
+  }
+
+  /**
+   * The driver's own answers hold paths and versions, which differ between members. Libraries
+   * remember these answers, so they must not depend on the feature level either.
+   */
   private Object metadata(Method method) throws SQLException {
-    // Spring's SimpleJdbcInsert would ignore the failure, and insert a row without its values.
     if (method.getReturnType() == ResultSet.class) {
-      throw backend.refuse(
-          "Balsa's connection does not support DatabaseMetaData.%s, because the catalog can differ between members; name the tables and columns in the code"
-              .formatted(method.getName()));
+      throw refuseCatalog(method);
     }
     boolean isH2 = backend.isH2();
     return switch (method.getName()) {

@@ -47,6 +47,10 @@ final class Proxies {
     String reason =
         "Balsa's connection does not support %s.%s; use plain statements, and leave transactions to the machine"
             .formatted(method.getDeclaringClass().getSimpleName(), method.getName());
+    return unsupported(reason);
+  }
+
+  static SQLException unsupported(String reason) {
     return new SQLFeatureNotSupportedException(
         reason, "0A000", RejectedException.of("refused-sql", reason));
   }

@@ -2,8 +2,11 @@
 package dev.balsa.raft.service.migration;
 
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -12,8 +15,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Finds the first pending migration that would fail, and warns of it and of edited ones.
  *
- * <p><b>Threads.</b> The one that opens the database or applies commands; {@link #trialFailure} is
- * for any.
+ * <p><b>Threads.</b> The one that opens the database or applies commands; {@link #trialFailure} and
+ * the methods on unsupported files are for any.
  */
 @NullMarked
 public final class MigrationReview {
@@ -29,6 +32,7 @@ public final class MigrationReview {
 
   private record Failure(int version, String reason) {}
 
+  private final NavigableMap<Integer, String> unsupported = new ConcurrentSkipListMap<>();
   private volatile @Nullable Failure failure;
   private volatile Set<String> warnings = ConcurrentHashMap.newKeySet();
 
@@ -41,6 +45,20 @@ public final class MigrationReview {
   public @Nullable String trialFailure(int version) {
     Failure known = failure;
     return known != null && known.version <= version ? known.reason : null;
+  }
+
+  /** Records migration files that cannot run, by the first version that needs each. */
+  public void addUnsupported(Map<Integer, String> files) {
+    unsupported.putAll(files);
+  }
+
+  /** Why a raise between these versions would skip a migration; null if it would not. */
+  public @Nullable String unsupportedBetween(int current, int target) {
+    Map.Entry<Integer, String> next = unsupported.higherEntry(current);
+    return next == null || next.getKey() > target
+        ? null
+        : "the migration %s is not SQL and would be skipped; replace it with a .sql file"
+            .formatted(next.getValue());
   }
 
   /**
