@@ -63,6 +63,7 @@ class HibernateIdsTest {
   }
 
   @Test
+  @Tag("extended") // it starts Hibernate at every simulated restart
   void theSimulationFindsPooledIds() {
     assertThatThrownBy(
             () -> {
