@@ -62,7 +62,6 @@ class OutcomeModelTest {
     assertThat(mayRepeat(new TimeoutException(), true)).isFalse();
   }
 
-  /** The example of the manual. */
   private static boolean mayRepeat(Exception e, boolean isIdempotent) {
     RaftException failure = RaftException.from(e);
     boolean sendAgain = failure.isRetryable() && (isIdempotent || !failure.mayHaveEffect());
