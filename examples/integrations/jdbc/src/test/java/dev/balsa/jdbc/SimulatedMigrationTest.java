@@ -8,6 +8,7 @@ import dev.balsa.raft.checker.Model;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Migration;
+import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.Versioned;
 import dev.balsa.raft.simulator.Call;
 import dev.balsa.raft.simulator.Chance;
@@ -143,6 +144,8 @@ class SimulatedMigrationTest {
     SimulationReport report =
         withoutModel(() -> new Balance(2))
             .upgradeFrom(() -> new Balance(1))
+            .invariant("the balance is positive", balance -> balance.amount() > 0)
+            .failOnWarnings()
             .seeds(2 * SEEDS)
             .check();
     assertThat(report.toString())
@@ -188,6 +191,62 @@ class SimulatedMigrationTest {
     assertThatThrownBy(withoutModel(Clocked::new)::check)
         .isInstanceOf(SimulationFailure.class)
         .hasMessageContainingAll("different states", "balance|", "local clock");
+  }
+
+  @Test
+  void aBrokenInvariantShowsTheRowsOfANewGroup() {
+    assertThatThrownBy(
+            withoutModel(() -> new Balance(2))
+                    .invariant("unchanged", balance -> balance.amount() == 100)
+                ::check)
+        .hasMessageContainingAll(
+            "after 2 steps", "1. raise the version to 2", "last step:\n  cents|100\nstate after");
+  }
+
+  @Test
+  void aFieldThatARestartLosesIsReportedWithTheCommandsAndTheOneFault() {
+    class Counting extends Balance {
+      private long calls;
+
+      Counting() {
+        super(1);
+      }
+
+      @Override
+      protected Long apply(Long amount, long index) {
+        return ++calls;
+      }
+    }
+    Faults faults =
+        Faults.exactly(
+            "delay 100000000 100000000 1",
+            "graceful-close 2000000000 100000000 2",
+            "loss 200000000 100000000 3");
+    assertThatThrownBy(
+            withoutModel(Counting::new).faults(faults).clients(2).duration(Duration.ofSeconds(3))
+                ::check)
+        .hasMessageStartingWith("seed 1: the cluster fails after ")
+        .hasMessageContainingAll("and 1 fault:", "2.000s  fault: graceful-close", " -> ");
+  }
+
+  @Test
+  void writesThatARejectionUndoesAreNoWarning() {
+    class Rejecting extends Balance {
+      Rejecting() {
+        super(2);
+      }
+
+      @Override
+      protected Long apply(Long amount, long index) {
+        long sum = super.apply(amount, index);
+        if (amount > 1) {
+          throw RejectedException.of("large", "");
+        }
+        return sum;
+      }
+    }
+    var simulation = withoutModel(Rejecting::new).faults(Faults.none()).duration(Duration.ZERO);
+    assertThat(simulation.check().warnings()).isEmpty();
   }
 
   /** Its model begins in cents. */

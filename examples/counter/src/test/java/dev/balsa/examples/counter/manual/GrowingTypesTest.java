@@ -131,7 +131,7 @@ class GrowingTypesTest {
     Supplier<?> newCode = After.Account::new;
     var before = (Supplier<TypedStateMachine<After.Command, Long, ?>>) oldCode;
     var after = (Supplier<TypedStateMachine<After.Command, Long, ?>>) newCode;
-    try (var account = TestMachine.startWithTwin(After.COMMANDS, before)) {
+    try (var account = TestMachine.startWithTwin(After.COMMANDS, before).failOnWarnings()) {
       long balance = 0;
       for (var code : List.of(after, before, after)) { // with a rollback
         balance += 500;
