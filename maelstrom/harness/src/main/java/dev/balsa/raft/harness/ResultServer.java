@@ -5,11 +5,9 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /** A read-only web view of a store. Only this class needs the module {@code jdk.httpserver}. */
@@ -48,27 +46,12 @@ final class ResultServer {
       exchange.getResponseHeaders().set("X-Content-Type-Options", "nosniff");
       exchange.sendResponseHeaders(200, 0);
       if (Files.isDirectory(file)) {
-        exchange.getResponseBody().write(index(root, file).getBytes(StandardCharsets.UTF_8));
+        exchange
+            .getResponseBody()
+            .write(new IndexPage(root).render(file).getBytes(StandardCharsets.UTF_8));
       } else if (Files.isRegularFile(file)) {
         Files.copy(file, exchange.getResponseBody());
       }
     }
-  }
-
-  private static String index(Path root, Path directory) throws IOException {
-    StringBuilder page = new StringBuilder("<!doctype html><title>Results</title><ul>");
-    try (Stream<Path> files = Files.list(directory)) {
-      for (Path file : files.sorted().toList()) {
-        page.append("<li><a href=\"");
-        for (Path part : root.relativize(file)) {
-          page.append('/')
-              .append(
-                  URLEncoder.encode(part.toString(), StandardCharsets.UTF_8).replace("+", "%20"));
-        }
-        String name = file.getFileName().toString().replace("&", "&amp;").replace("<", "&lt;");
-        page.append("\">").append(name).append("</a>");
-      }
-    }
-    return page.append("</ul>").toString();
   }
 }

@@ -9,12 +9,18 @@ interface Fault {
   /** The name by which it is asked for. */
   String name();
 
+  /** What it means that this fault had no effect, such as "no message was dropped". */
+  String missingEffect();
+
   /**
    * Sees that it can happen to these nodes, which have just started.
    *
    * @throws IOException saying why not
    */
   default void prepare() throws IOException, InterruptedException {}
+
+  /** Watches the cluster just before {@link #begin}. That time is not part of the fault. */
+  default void aim() throws InterruptedException {}
 
   /**
    * Lets it happen.
@@ -23,6 +29,9 @@ interface Fault {
    */
   String begin(RandomGenerator random) throws IOException, InterruptedException;
 
-  /** Undoes it. */
-  void end() throws IOException, InterruptedException;
+  /** Looks for its effect so far, before another fault kills or pauses the nodes that know it. */
+  default void observe() throws InterruptedException {}
+
+  /** Undoes it, and returns whether it had an effect. */
+  boolean end() throws IOException, InterruptedException;
 }

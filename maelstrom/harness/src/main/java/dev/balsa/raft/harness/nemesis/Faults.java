@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.harness.nemesis;
 
+import dev.balsa.raft.harness.network.Interference.Cause;
 import dev.balsa.raft.harness.network.Network;
 import dev.balsa.raft.harness.process.Cluster;
 import java.io.IOException;
@@ -15,17 +16,18 @@ import java.util.random.RandomGenerator;
 public final class Faults {
   private static final Map<String, Function<Cluster, Fault>> ALL =
       new TreeMap<>(
-          Map.of(
-              "partition", Partition::new,
-              "isolate", Isolation::new,
-              "kill", Kill::new,
-              "power-cut", Meddling.PowerCut::new,
-              "pause", Pause::new,
-              "loss", cluster -> new Loss(cluster.network()),
-              "duplicate", cluster -> new Duplication(cluster.network()),
-              "slow-disk", Meddling.SlowDisk::new,
-              "full-disk", Meddling.FullDisk::new,
-              "membership", Meddling.Membership::new));
+          Map.<String, Function<Cluster, Fault>>ofEntries(
+              Map.entry("partition", Partition::new),
+              Map.entry("partition-leader", LeaderPartition::new),
+              Map.entry("isolate", Isolation::new),
+              Map.entry("kill", Kill::new),
+              Map.entry("power-cut", Meddling.PowerCut::new),
+              Map.entry("pause", Pause::new),
+              Map.entry("loss", cluster -> new Loss(cluster.network())),
+              Map.entry("duplicate", cluster -> new Duplication(cluster.network())),
+              Map.entry("slow-disk", Meddling.SlowDisk::new),
+              Map.entry("full-disk", Meddling.FullDisk::new),
+              Map.entry("membership", Meddling.Membership::new)));
 
   private Faults() {}
 
@@ -66,6 +68,11 @@ public final class Faults {
     }
 
     @Override
+    public String missingEffect() {
+      return "no message between nodes was blocked";
+    }
+
+    @Override
     public String begin(RandomGenerator random) {
       // Of three nodes, a ring of majorities leaves all connected: that would be no fault.
       for (PartitionShape shape : PartitionShape.shuffle(SHAPES, random)) {
@@ -79,8 +86,9 @@ public final class Faults {
     }
 
     @Override
-    public void end() {
+    public boolean end() {
       cluster.network().cut(Set.of());
+      return cluster.network().interference().drainCount(Cause.PARTITION) > 0;
     }
   }
 
@@ -98,6 +106,11 @@ public final class Faults {
     }
 
     @Override
+    public String missingEffect() {
+      return "no node was running";
+    }
+
+    @Override
     public String begin(RandomGenerator random) throws InterruptedException {
       List<String> running = cluster.running();
       if (running.isEmpty()) {
@@ -111,9 +124,11 @@ public final class Faults {
     }
 
     @Override
-    public void end() throws IOException, InterruptedException {
+    public boolean end() throws IOException, InterruptedException {
       cluster.restart(killed);
+      boolean hadEffect = !killed.isEmpty();
       killed = List.of();
+      return hadEffect;
     }
   }
 
@@ -131,6 +146,11 @@ public final class Faults {
     }
 
     @Override
+    public String missingEffect() {
+      return "no node was running";
+    }
+
+    @Override
     public String begin(RandomGenerator random) throws IOException, InterruptedException {
       List<String> running = cluster.running();
       if (running.isEmpty()) {
@@ -145,13 +165,15 @@ public final class Faults {
 
     /** One that was killed meanwhile runs anew, or not at all; going on harms neither. */
     @Override
-    public void end() throws IOException, InterruptedException {
+    public boolean end() throws IOException, InterruptedException {
       for (String name : cluster.running()) {
         if (paused.contains(name)) {
           cluster.resume(name);
         }
       }
+      boolean hadEffect = !paused.isEmpty();
       paused = List.of();
+      return hadEffect;
     }
   }
 
@@ -162,6 +184,11 @@ public final class Faults {
     }
 
     @Override
+    public String missingEffect() {
+      return "no message between nodes was lost";
+    }
+
+    @Override
     public String begin(RandomGenerator random) {
       double share = random.nextDouble(0.05, 0.5);
       network.lose(share);
@@ -169,8 +196,9 @@ public final class Faults {
     }
 
     @Override
-    public void end() {
+    public boolean end() {
       network.lose(0);
+      return network.interference().drainCount(Cause.LOSS) > 0;
     }
   }
 
@@ -178,6 +206,11 @@ public final class Faults {
     @Override
     public String name() {
       return "duplicate";
+    }
+
+    @Override
+    public String missingEffect() {
+      return "no message between nodes was repeated";
     }
 
     @Override
@@ -195,8 +228,9 @@ public final class Faults {
     }
 
     @Override
-    public void end() {
+    public boolean end() {
       network.repeat(0);
+      return network.interference().drainCount(Cause.DUPLICATION) > 0;
     }
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.harness.nemesis;
 
+import dev.balsa.raft.harness.network.Interference.Cause;
 import dev.balsa.raft.harness.network.TcpNetwork;
 import dev.balsa.raft.harness.process.Cluster;
 import java.io.IOException;
@@ -20,6 +21,11 @@ record Isolation(Cluster cluster) implements Fault {
   }
 
   @Override
+  public String missingEffect() {
+    return "no message between nodes was blocked";
+  }
+
+  @Override
   public void prepare() throws IOException {
     if (!(cluster.network() instanceof TcpNetwork)) {
       throw new IOException("--nemesis isolate needs the connections of test-kv; use partition");
@@ -34,7 +40,8 @@ record Isolation(Cluster cluster) implements Fault {
   }
 
   @Override
-  public void end() {
+  public boolean end() {
     ((TcpNetwork) cluster.network()).reconnect();
+    return cluster.network().interference().drainCount(Cause.ISOLATION) > 0;
   }
 }

@@ -39,6 +39,10 @@ abstract class Meddling implements Fault {
     return Json.body(request);
   }
 
+  private static boolean isOk(ObjectNode reply) {
+    return reply.path("type").asText().endsWith("_ok");
+  }
+
   @Override
   public void prepare() throws IOException, InterruptedException {
     for (String node : cluster.names()) {
@@ -57,10 +61,19 @@ abstract class Meddling implements Fault {
 
   /** Trouble on the disks of some nodes. One that is killed has a healthy disk when it returns. */
   abstract static class Disk extends Meddling {
+    private final String counter;
     private List<String> troubled = List.of();
+    private boolean hadEffect;
 
-    Disk(String name, Cluster cluster) {
+    /** {@code counter} is the field of a node's reply that counts the affected disk operations. */
+    Disk(String name, String counter, Cluster cluster) {
       super(name, "balsa_disk", cluster);
+      this.counter = counter;
+    }
+
+    @Override
+    public final String missingEffect() {
+      return "no node reported any " + counter;
     }
 
     /** Says in {@code request} what the trouble is, and returns it in a few words. */
@@ -71,6 +84,7 @@ abstract class Meddling implements Fault {
 
     @Override
     public final String begin(RandomGenerator random) throws InterruptedException {
+      hadEffect = false;
       troubled = Faults.some(cluster.names(), random);
       ObjectNode request = request();
       String what = describe(request, random);
@@ -79,15 +93,29 @@ abstract class Meddling implements Fault {
     }
 
     @Override
-    public final void end() throws InterruptedException {
+    public final void observe() throws InterruptedException {
+      for (String node : troubled) {
+        if (!hadEffect) {
+          onReply(cluster.ask(node, request(), 200, TimeUnit.MILLISECONDS));
+        }
+      }
+    }
+
+    private void onReply(ObjectNode reply) {
+      hadEffect |= reply != null && reply.path(counter).asLong() > 0;
+    }
+
+    @Override
+    public final boolean end() throws InterruptedException {
       ObjectNode request = request();
       heal(request);
       tell(request);
+      return hadEffect;
     }
 
     private void tell(ObjectNode request) throws InterruptedException {
       for (String node : troubled) {
-        cluster.ask(node, request.deepCopy(), 1, TimeUnit.SECONDS);
+        onReply(cluster.ask(node, request.deepCopy(), 1, TimeUnit.SECONDS));
       }
     }
   }
@@ -95,7 +123,7 @@ abstract class Meddling implements Fault {
   /** Every sync takes long. */
   static final class SlowDisk extends Disk {
     SlowDisk(Cluster cluster) {
-      super("slow-disk", cluster);
+      super("slow-disk", "slowed_syncs", cluster);
     }
 
     @Override
@@ -114,7 +142,7 @@ abstract class Meddling implements Fault {
   /** No file can grow, and none be made. */
   static final class FullDisk extends Disk {
     FullDisk(Cluster cluster) {
-      super("full-disk", cluster);
+      super("full-disk", "failed_writes", cluster);
     }
 
     @Override
@@ -135,13 +163,20 @@ abstract class Meddling implements Fault {
    */
   static final class PowerCut extends Meddling {
     private List<String> off = List.of();
+    private boolean hadEffect;
 
     PowerCut(Cluster cluster) {
       super("power-cut", "balsa_disk", cluster);
     }
 
     @Override
+    public String missingEffect() {
+      return "no running node agreed to hold back its writes";
+    }
+
+    @Override
     public String begin(RandomGenerator random) throws InterruptedException {
+      hadEffect = false;
       List<String> running = cluster.running();
       if (running.isEmpty()) {
         return "nobody runs";
@@ -149,7 +184,9 @@ abstract class Meddling implements Fault {
       off = random.nextBoolean() ? running : Faults.some(running, random);
       for (String node : off) {
         // No answer from a node that is paused: then it writes nothing either.
-        cluster.ask(node, request().put("hold_back", true), 100, TimeUnit.MILLISECONDS);
+        ObjectNode reply =
+            cluster.ask(node, request().put("hold_back", true), 100, TimeUnit.MILLISECONDS);
+        hadEffect |= reply == null || isOk(reply);
       }
       // What was written before is in the cache; let there be something that is not.
       TimeUnit.MILLISECONDS.sleep(random.nextInt(50, 500));
@@ -160,20 +197,29 @@ abstract class Meddling implements Fault {
     }
 
     @Override
-    public void end() throws IOException, InterruptedException {
+    public boolean end() throws IOException, InterruptedException {
       cluster.restart(off);
       off = List.of();
+      return hadEffect;
     }
   }
 
   /** Some nodes, fewer than half, lose their votes, and get them back. */
   static final class Membership extends Meddling {
+    private boolean hadEffect;
+
     Membership(Cluster cluster) {
       super("membership", "balsa_learners", cluster);
     }
 
     @Override
+    public String missingEffect() {
+      return "no change of the voters succeeded";
+    }
+
+    @Override
     public String begin(RandomGenerator random) throws InterruptedException {
+      hadEffect = false;
       int most = Math.max(1, (cluster.names().size() - 1) / 2);
       List<String> learners =
           PartitionShape.shuffle(cluster.names(), random).subList(0, 1 + random.nextInt(most));
@@ -182,8 +228,9 @@ abstract class Meddling implements Fault {
 
     /** If it cannot be done now, they stay learners: a state as good as another. */
     @Override
-    public void end() throws InterruptedException {
+    public boolean end() throws InterruptedException {
       change(List.of());
+      return hadEffect;
     }
 
     /**
@@ -195,7 +242,9 @@ abstract class Meddling implements Fault {
       for (int i = 0; i < ATTEMPTS; i++) {
         String node = cluster.names().get(i % cluster.names().size());
         ObjectNode answer = cluster.ask(node, request.deepCopy(), 1, TimeUnit.SECONDS);
-        if (answer != null && answer.path("type").asText().endsWith("_ok")) {
+        if (answer != null && isOk(answer)) {
+          // A promotion proves a demotion whose reply came too late.
+          hadEffect |= answer.path("changed").asBoolean(!learners.isEmpty());
           return true;
         }
       }

@@ -35,6 +35,8 @@ public final class Nemesis {
   private final Map<Fault, Begun> under = new LinkedHashMap<>();
   private final Queue<Fault> turns = new ArrayDeque<>();
   private final List<Event> events = new ArrayList<>();
+  private final Map<String, Integer> effective = new TreeMap<>(); // guarded by events
+  private final Map<String, Integer> ineffective = new TreeMap<>(); // guarded by events
   private final long intervalNanos;
   private final RandomGenerator random;
 
@@ -65,10 +67,14 @@ public final class Nemesis {
   /** Goes on until the deadline, and leaves everything whole. */
   public void run(long deadline) throws IOException, InterruptedException {
     while (!faults.isEmpty() && sleepUntilNextStep(deadline)) {
+      for (Fault active : under.keySet()) {
+        active.observe();
+      }
       Fault fault = next();
       if (under.containsKey(fault)) {
         end(fault);
       } else {
+        fault.aim();
         long at = System.nanoTime();
         under.put(fault, new Begun(fault.begin(random), at));
       }
@@ -99,10 +105,15 @@ public final class Nemesis {
   }
 
   private void end(Fault fault) throws IOException, InterruptedException {
-    fault.end();
+    boolean hadEffect = fault.end();
     Begun begun = under.remove(fault);
     synchronized (events) {
-      events.add(new Event(fault.name(), begun.what, begun.at, System.nanoTime()));
+      String what = hadEffect ? begun.what : begun.what + " (no effect)";
+      events.add(new Event(fault.name(), what, begun.at, System.nanoTime()));
+      effective.merge(fault.name(), hadEffect ? 1 : 0, Integer::sum);
+      if (!hadEffect) {
+        ineffective.merge(fault.name(), 1, Integer::sum);
+      }
     }
   }
 
@@ -113,10 +124,33 @@ public final class Nemesis {
     }
   }
 
-  /** How often each fault has happened. */
+  /** For each kind of fault that was injected, how many had an effect; possibly 0. */
   public Map<String, Integer> counts() {
-    Map<String, Integer> counts = new TreeMap<>();
-    events().forEach(event -> counts.merge(event.fault(), 1, Integer::sum));
-    return counts;
+    synchronized (events) {
+      return new TreeMap<>(effective);
+    }
+  }
+
+  /** How many faults of each kind had no effect. Kinds without such a fault are absent. */
+  public Map<String, Integer> countsWithoutEffect() {
+    synchronized (events) {
+      return new TreeMap<>(ineffective);
+    }
+  }
+
+  /** A warning for each requested kind of fault that never had an effect. */
+  public List<String> warnings() {
+    Map<String, Integer> counts = counts();
+    List<String> warnings = new ArrayList<>();
+    for (Fault fault : faults) {
+      Integer count = counts.get(fault.name());
+      if (count == null) {
+        warnings.add(
+            fault.name() + " was never injected; raise --time-limit or lower --nemesis-interval");
+      } else if (count == 0) {
+        warnings.add(fault.name() + " never had an effect: " + fault.missingEffect());
+      }
+    }
+    return warnings;
   }
 }

@@ -2,6 +2,7 @@
 package dev.balsa.raft.harness.network;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.balsa.raft.harness.network.Interference.Cause;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -54,6 +55,8 @@ public final class MessageNetwork implements Network, Runnable {
   private final AtomicLong receivedBetween = new AtomicLong();
   private final DelayQueue<Parcel> parcels = new DelayQueue<>();
   private final Journal journal = new Journal();
+  private final Interference interference = new Interference();
+  private final Traffic traffic = new Traffic();
   private final Map<String, Consumer<Envelope>> receivers = new ConcurrentHashMap<>();
   private final Set<String> nodes;
   private final Latency latency;
@@ -64,7 +67,6 @@ public final class MessageNetwork implements Network, Runnable {
   private final AtomicLong lost = new AtomicLong();
   private volatile Consumer<Envelope> onSend = message -> {};
   private volatile Consumer<Envelope> onReceive = message -> {};
-  private volatile Set<Link> cut = Set.of();
   private volatile double loss;
   private volatile double repetition;
 
@@ -123,8 +125,18 @@ public final class MessageNetwork implements Network, Runnable {
   }
 
   @Override
-  public void cut(Set<Link> links) {
-    cut = Set.copyOf(links);
+  public Interference interference() {
+    return interference;
+  }
+
+  @Override
+  public Traffic traffic() {
+    return traffic;
+  }
+
+  @Override
+  public void cut(Cause cause, Set<Link> links) {
+    interference.cut(cause, links);
   }
 
   @Override
@@ -162,15 +174,30 @@ public final class MessageNetwork implements Network, Runnable {
     boolean canFail = isBetweenNodes(message);
     synchronized (random) {
       if (canFail && random.nextDouble() < loss) {
+        countEffect(Cause.LOSS, message);
         lost.incrementAndGet();
         return;
       }
       int copies = canFail && random.nextDouble() < repetition ? 2 : 1;
+      if (copies > 1) {
+        countEffect(Cause.DUPLICATION, message);
+      }
       for (int i = 0; i < copies; i++) {
         enqueue(
             new Parcel(System.nanoTime() + latency.draw(random), number, message, entry, bytes));
       }
     }
+  }
+
+  /** Losing or repeating a message changes nothing if it could not have arrived anyway. */
+  private void countEffect(Cause cause, Envelope message) {
+    if (receivers.containsKey(message.destination()) && !interference.isCut(linkOf(message))) {
+      interference.count(cause);
+    }
+  }
+
+  private static Link linkOf(Envelope message) {
+    return new Link(message.source(), message.destination());
   }
 
   private void enqueue(Parcel parcel) {
@@ -202,14 +229,20 @@ public final class MessageNetwork implements Network, Runnable {
     inFlightBytes.addAndGet(-parcel.bytes());
     Envelope message = parcel.message();
     Consumer<Envelope> receiver = receivers.get(message.destination());
-    boolean isCut = cut.contains(new Link(message.source(), message.destination()));
-    if (receiver == null || isCut) {
+    Link link = linkOf(message);
+    if (receiver == null || interference.isCut(link)) {
+      if (receiver != null) {
+        interference.countIfCut(link);
+      }
       lost.incrementAndGet();
       return;
     }
     received.incrementAndGet();
     if (isBetweenServers(message)) {
       receivedBetween.incrementAndGet();
+    }
+    if (isBetweenNodes(message)) {
+      traffic.onDelivered(link);
     }
     parcel.entry().arrived();
     onReceive.accept(message);

@@ -2,6 +2,7 @@
 package dev.balsa.raft.harness.network;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.balsa.raft.harness.network.Interference.Cause;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -10,8 +11,19 @@ public interface Network {
   /** A way from one node to another. */
   record Link(String from, String to) {}
 
-  /** These ways are closed, and no others. */
-  void cut(Set<Link> links);
+  /** Replaces the links that the ordinary partition cuts. */
+  default void cut(Set<Link> links) {
+    cut(Cause.PARTITION, links);
+  }
+
+  /** Replaces the links that this fault cuts. Those of other faults stay cut. */
+  void cut(Cause cause, Set<Link> links);
+
+  /** What the faults have done to messages. */
+  Interference interference();
+
+  /** How much each node talks to its peers. */
+  Traffic traffic();
 
   /** So large a share of what nodes send to nodes is lost. */
   void lose(double share);

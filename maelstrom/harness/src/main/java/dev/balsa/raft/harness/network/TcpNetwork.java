@@ -2,6 +2,7 @@
 package dev.balsa.raft.harness.network;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.balsa.raft.harness.network.Interference.Cause;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -52,10 +53,11 @@ public final class TcpNetwork implements Network, AutoCloseable {
   private final AtomicLong connections = new AtomicLong();
   private final AtomicLong bytes = new AtomicLong();
   private final Journal journal = new Journal();
+  private final Interference interference = new Interference();
+  private final Traffic traffic = new Traffic();
   private final Bandwidth bandwidth = new Bandwidth();
   private volatile Consumer<String> onSend = message -> {};
   private volatile Consumer<String> onReceive = message -> {};
-  private volatile Set<Link> cut = Set.of();
   private volatile double loss;
   private volatile Set<String> isolated = Set.of();
 
@@ -167,7 +169,7 @@ public final class TcpNetwork implements Network, AutoCloseable {
   }
 
   boolean isOpen(Link link) {
-    return !cut.contains(link) && !isIsolated(link);
+    return !interference.isCut(link) && !isIsolated(link);
   }
 
   private boolean isIsolated(Link link) {
@@ -194,6 +196,10 @@ public final class TcpNetwork implements Network, AutoCloseable {
   /** Notes that somebody sends a piece. */
   Journal.Entry sent(Link link, int size) {
     bytes.addAndGet(size);
+    interference.countIfCut(link);
+    if (isIsolated(link)) {
+      interference.count(Cause.ISOLATION);
+    }
     onSend.accept(line(link, size));
     return journal.add(link.from(), link.to(), size + " bytes");
   }
@@ -201,6 +207,7 @@ public final class TcpNetwork implements Network, AutoCloseable {
   /** Notes that it arrives. */
   void received(Link link, int size, Journal.Entry entry) {
     entry.arrived();
+    traffic.onDelivered(link);
     onReceive.accept(line(link, size));
   }
 
@@ -212,6 +219,9 @@ public final class TcpNetwork implements Network, AutoCloseable {
   long delay() {
     long delay = latency.draw(random);
     for (int resends = 0; random.nextDouble() < loss; resends++) {
+      if (resends == 0) {
+        interference.count(Cause.LOSS);
+      }
       if (resends == MOST_RESENDS) {
         return -1;
       }
@@ -221,8 +231,18 @@ public final class TcpNetwork implements Network, AutoCloseable {
   }
 
   @Override
-  public void cut(Set<Link> links) {
-    cut = Set.copyOf(links);
+  public Interference interference() {
+    return interference;
+  }
+
+  @Override
+  public Traffic traffic() {
+    return traffic;
+  }
+
+  @Override
+  public void cut(Cause cause, Set<Link> links) {
+    interference.cut(cause, links);
     loop.execute(() -> Set.copyOf(flows).forEach(Flow::pass));
   }
 

@@ -58,7 +58,7 @@ public record Results(
     ObjectNode test = report.putObject("test").put("workload", plan.workload());
     test.put("node-count", plan.nodes()).put("key-count", plan.settings().keys());
     test.put("consistency-models", plan.settings().consistency().name());
-    test.put("availability", plan.availability());
+    test.put("availability", plan.availability()).put("seed", plan.seed());
     List<String> unanswered =
         unanswered(
             recording,
@@ -69,6 +69,8 @@ public record Results(
     Verdict available =
         availability(plan.availability(), history, report.putObject("availability"));
     Verdict faults = faults(plan, nemesis, report.putObject("nemesis"));
+    Map<String, Integer> withoutEffect = nemesis.countsWithoutEffect();
+    withoutEffect.forEach(report.putObject("faults-without-effect")::put);
     cluster.network().report(report.putObject("net"), history.size());
     cluster.report(report);
     ObjectNode workload = report.putObject("workload");
@@ -80,7 +82,11 @@ public record Results(
     ObjectNode sick = report.putObject("nodes");
     sick.set("valid?", nodes.word());
     problems.forEach(sick::put);
-    List<String> warnings = cluster.diagnostics().warnings();
+    List<String> warnings = new ArrayList<>(cluster.diagnostics().warnings());
+    // A node's problem ends the run early, which explains the missing faults.
+    if (problems.isEmpty()) {
+      warnings.addAll(nemesis.warnings());
+    }
     warnings.forEach(report.putArray("warnings")::add);
     Verdict all = findings.verdict().and(stats).and(available).and(faults).and(nodes);
     report.set("valid?", all.word());
@@ -110,6 +116,9 @@ public record Results(
       reasons.add(
           "%d of %d requests succeeded, fewer than --availability requires"
               .formatted(history.count(Outcome.OK), history.size()));
+    }
+    if (!withoutEffect.isEmpty()) {
+      reasons.add("faults without effect, not counted: " + withoutEffect);
     }
     warnings.forEach(warning -> reasons.add("warning: " + warning));
     return new Results(
