@@ -8,5 +8,7 @@ if "%~1"=="--version" (
   echo maelstrom-node %BALSA_VERSION%
   exit /b 0
 )
-"%BALSA_JAVA%" -XX:TieredStopAtLevel=1 -Xmx512m -Dorg.slf4j.simpleLogger.defaultLogLevel=error %BALSA_JAVA_OPTS% -cp "%BALSA_ROOT%\lib\*" dev.balsa.raft.maelstrom.Main %*
+set "BALSA_MAIN=Main"
+if "%~1"=="--typed" set "BALSA_MAIN=example.LinKv"
+"%BALSA_JAVA%" -XX:TieredStopAtLevel=1 -Xmx512m -Dorg.slf4j.simpleLogger.defaultLogLevel=error %BALSA_JAVA_OPTS% -cp "%BALSA_ROOT%\lib\*" dev.balsa.raft.maelstrom.%BALSA_MAIN% %*
 exit /b %errorlevel%

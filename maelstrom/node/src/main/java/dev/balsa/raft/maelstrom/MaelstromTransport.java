@@ -112,7 +112,13 @@ final class MaelstromTransport implements Transport {
 
   @Override
   public void fetchSnapshot(SnapshotRequest request, SnapshotReceiver receiver) {
-    snapshots.fetch(peers.get(request.from().id()), request, receiver);
+    snapshots.fetch(
+        peers.get(request.from().id()), request, SnapshotTransfers.NO_CHECKPOINT, receiver);
+  }
+
+  @Override
+  public void fetchCheckpoint(SnapshotRequest request, long end, SnapshotReceiver receiver) {
+    snapshots.fetch(peers.get(request.from().id()), request, end, receiver);
   }
 
   private void sendBody(String peer, ObjectNode body) {

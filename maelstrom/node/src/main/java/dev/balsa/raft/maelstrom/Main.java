@@ -25,13 +25,18 @@ public final class Main {
    * @param args none
    */
   public static void main(String[] args) throws IOException {
+    run(DatabaseMember::start);
+  }
+
+  /** Owns the process: its standard streams, and its exit status if the member fails. */
+  static void run(Member.Starter starter) {
     Lines lines = new Lines(new FileOutputStream(FileDescriptor.out));
     // Whoever prints prints where it harms nothing: the output belongs to the messages.
     System.setOut(System.err);
     Thread writer = new Thread(() -> write(lines), "lines");
     writer.setDaemon(true);
     writer.start();
-    try (Node node = newNode(lines)) {
+    try (Node node = newNode(starter, lines)) {
       read(node);
     } catch (IOException | IllegalArgumentException | IllegalStateException e) {
       System.err.println("maelstrom-node: " + e.getMessage());
@@ -49,6 +54,7 @@ public final class Main {
 
   /** A node that cannot go on is better gone than silent. */
   private static void stop(Throwable cause) {
+    cause.printStackTrace();
     System.err.println("maelstrom-node: " + cause.getMessage());
     Runtime.getRuntime().halt(1);
   }
@@ -66,12 +72,12 @@ public final class Main {
   }
 
   /** The node's data outlives the process only if BALSA_DATA_DIR says where to keep it. */
-  private static Node newNode(Lines lines) throws IOException {
+  private static Node newNode(Member.Starter starter, Lines lines) throws IOException {
     LeaseReads leases = Member.leaseReads(System.getenv("BALSA_LEASE_MILLIS"));
     String named = System.getenv("BALSA_DATA_DIR");
     if (named != null && !named.isEmpty()) {
       return new Node(
-          lines, FileSystem.real(), Path.of(named), Member.PATIENCE, leases, Main::stop);
+          starter, lines, FileSystem.real(), Path.of(named), Member.PATIENCE, leases, Main::stop);
     }
     Path temporary = Path.of(System.getProperty("java.io.tmpdir")).toAbsolutePath();
     if (!Files.isWritable(temporary)) {
@@ -79,6 +85,12 @@ public final class Main {
     }
     Path directory = temporary.resolve("maelstrom-node");
     return new Node(
-        lines, new UnlinkedFiles(temporary), directory, Member.PATIENCE, leases, Main::stop);
+        starter,
+        lines,
+        new UnlinkedFiles(temporary),
+        directory,
+        Member.PATIENCE,
+        leases,
+        Main::stop);
   }
 }

@@ -4,7 +4,6 @@ package dev.balsa.raft.maelstrom;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.balsa.raft.lease.LeaseReads;
-import dev.balsa.raft.maelstrom.machine.Database;
 import dev.balsa.raft.maelstrom.wire.Envelope;
 import dev.balsa.raft.maelstrom.wire.ErrorCode;
 import dev.balsa.raft.maelstrom.wire.Json;
@@ -40,6 +39,7 @@ final class Node implements AutoCloseable {
   /** What peers that were told earlier say meanwhile; more than that they say again. */
   private static final int MAX_HELD = 10_000;
 
+  private final Member.Starter starter;
   private final Lines lines;
   private final Path dataDirectory;
   private final Consumer<Throwable> onBroken;
@@ -49,19 +49,20 @@ final class Node implements AutoCloseable {
   private final LeaseReads leases;
   private PeerNames peers;
   private Member member;
-  private boolean toldOfTopology;
 
   /**
    * {@code onBroken} is told, by any thread, if the member stops by itself. A new member delays
    * init_ok by up to {@code leaderWait} until it has a leader, so that clients start after that.
    */
   Node(
+      Member.Starter starter,
       Lines lines,
       FileSystem files,
       Path dataDirectory,
       Duration leaderWait,
       LeaseReads leases,
       Consumer<Throwable> onBroken) {
+    this.starter = starter;
     this.disk = new TroubledDisk(files);
     this.leaderWait = leaderWait;
     this.leases = leases;
@@ -78,7 +79,7 @@ final class Node implements AutoCloseable {
       hear(message);
     } else if (!message.body().has("msg_id")) {
       LOG.warn("a message that awaits no answer is dropped: {}", message.toLine());
-    } else {
+    } else if (member == null || !member.maybeServe(message)) {
       serve(message);
     }
   }
@@ -100,7 +101,11 @@ final class Node implements AutoCloseable {
     boolean isNew = member == null && disk.list(dataDirectory).isEmpty();
     if (member == null) {
       this.peers = peers;
-      member = Member.start(self, peers, dataDirectory, disk, lines, leases);
+      MaelstromTransport transport = new MaelstromTransport(self, lines);
+      member =
+          starter.start(
+              new MemberSetup(
+                  self, peers, dataDirectory, disk, lines, transport, leases, onBroken));
       member
           .terminated()
           .exceptionally(
@@ -136,7 +141,6 @@ final class Node implements AutoCloseable {
           lines.send(message.answer(Json.body("echo_ok").set("echo", request.get("echo"))));
       case "topology" -> {
         // Every member reaches every other one: there is nothing to arrange.
-        toldOfTopology = true;
         lines.send(message.answer(Json.body("topology_ok")));
       }
       case "balsa_disk" -> {
@@ -149,22 +153,16 @@ final class Node implements AutoCloseable {
         if (request.has("hold_back")) {
           disk.holdBack(request.get("hold_back").asBoolean());
         }
-        lines.send(message.answer(Json.body("balsa_disk_ok")));
+        ObjectNode reply = Json.body("balsa_disk_ok").put("slowed_syncs", disk.slowedSyncs());
+        lines.send(message.answer(reply.put("failed_writes", disk.failedWrites())));
       }
       default -> {
         if (member == null) {
           refuse(message, ErrorCode.TEMPORARILY_UNAVAILABLE, "this node was not told who it is");
-        } else if (message.type().equals("generate")) {
-          lines.send(message.answer(Json.body("generate_ok").put("id", member.uniqueId())));
         } else if (message.type().equals("balsa_learners")) {
           Set<Long> learners = new TreeSet<>();
           request.path("learners").forEach(name -> learners.add(peers.idOf(name.asText())));
           member.changeLearners(message, learners);
-        } else if (Database.serves(request)) {
-          if (toldOfTopology && message.type().equals("read")) {
-            request.put("topology", true);
-          }
-          member.serve(message);
         } else {
           refuse(message, ErrorCode.NOT_SUPPORTED, "this node knows no " + message.type());
         }

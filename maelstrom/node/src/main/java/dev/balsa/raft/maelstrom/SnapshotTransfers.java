@@ -27,6 +27,9 @@ import org.slf4j.LoggerFactory;
 final class SnapshotTransfers implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotTransfers.class);
 
+  /** In place of the end of a part of a database's checkpoint: asks for a plain snapshot. */
+  static final long NO_CHECKPOINT = -1;
+
   private static final String READ = "raft_snapshot_read";
   private static final String PIECE = "raft_snapshot_piece";
   private static final int PIECE_BYTES = 64 << 10;
@@ -57,16 +60,23 @@ final class SnapshotTransfers implements AutoCloseable {
     thread.execute(() -> listener = whoHasThem);
   }
 
-  void fetch(String peer, Transport.SnapshotRequest request, Transport.SnapshotReceiver receiver) {
+  void fetch(
+      String peer,
+      Transport.SnapshotRequest request,
+      long end,
+      Transport.SnapshotReceiver receiver) {
     try {
-      thread.execute(() -> begin(peer, request, receiver));
+      thread.execute(() -> begin(peer, request, end, receiver));
     } catch (RejectedExecutionException e) {
       receiver.onFailure(MaelstromTransport.closed());
     }
   }
 
   private void begin(
-      String peer, Transport.SnapshotRequest request, Transport.SnapshotReceiver receiver) {
+      String peer,
+      Transport.SnapshotRequest request,
+      long end,
+      Transport.SnapshotReceiver receiver) {
     if (peer == null) {
       receiver.onFailure(new IOException("member " + request.from() + " has no name here"));
       return;
@@ -78,7 +88,7 @@ final class SnapshotTransfers implements AutoCloseable {
             position -> {
               ObjectNode body = Json.body(READ).put("fetch", id).put("group", request.group());
               body.put("term", request.snapshot().term()).put("index", request.snapshot().index());
-              sender.send(peer, body.put("position", position));
+              sender.send(peer, body.put("position", position).put("end", end));
             });
     fetches.put(id, fetch);
     drive(id, fetch);
@@ -115,8 +125,12 @@ final class SnapshotTransfers implements AutoCloseable {
     EntryId snapshot = new EntryId(body.path("term").asLong(), body.path("index").asLong());
     long position = body.path("position").asLong();
     ObjectNode piece = Json.body(PIECE).put("fetch", body.path("fetch").asLong());
+    long group = body.path("group").asLong();
+    long end = body.path("end").asLong(NO_CHECKPOINT);
     try (SnapshotStore.Source source =
-        listener.openSnapshot(body.path("group").asLong(), snapshot)) {
+        end == NO_CHECKPOINT
+            ? listener.openSnapshot(group, snapshot)
+            : listener.openCheckpoint(group, snapshot, end)) {
       if (source == null) {
         piece.put("problem", "the snapshot " + snapshot + " is gone");
       } else {

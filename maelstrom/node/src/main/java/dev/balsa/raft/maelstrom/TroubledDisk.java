@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -17,6 +18,8 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class TroubledDisk implements FileSystem {
   private final FileSystem real;
+  private final AtomicLong slowedSyncs = new AtomicLong();
+  private final AtomicLong failedWrites = new AtomicLong();
   private volatile long syncNanos;
   private volatile boolean isFull;
   private volatile boolean isVolatile;
@@ -25,14 +28,34 @@ final class TroubledDisk implements FileSystem {
     this.real = real;
   }
 
+  boolean isUnlinked() {
+    return real instanceof UnlinkedFiles;
+  }
+
   /** Each sync takes at least so long from now on. */
   void slowDown(long nanos) {
+    if (nanos > 0) {
+      slowedSyncs.set(0);
+    }
     syncNanos = nanos;
+  }
+
+  /** How many syncs were delayed since the disk last became slow. */
+  long slowedSyncs() {
+    return slowedSyncs.get();
   }
 
   /** Whether there is room for new files, and for files to grow. What is there can be rewritten. */
   void fill(boolean full) {
+    if (full) {
+      failedWrites.set(0);
+    }
     isFull = full;
+  }
+
+  /** How many writes have failed since the disk last became full. */
+  long failedWrites() {
+    return failedWrites.get();
   }
 
   /**
@@ -45,6 +68,7 @@ final class TroubledDisk implements FileSystem {
 
   private void requireRoom(Path file) throws IOException {
     if (isFull) {
+      failedWrites.incrementAndGet();
       throw new IOException(file + ": No space left on device");
     }
   }
@@ -55,6 +79,9 @@ final class TroubledDisk implements FileSystem {
   }
 
   private void sync() {
+    if (syncNanos > 0) {
+      slowedSyncs.incrementAndGet();
+    }
     for (long end = System.nanoTime() + syncNanos; System.nanoTime() < end; ) {
       LockSupport.parkNanos(end - System.nanoTime());
     }

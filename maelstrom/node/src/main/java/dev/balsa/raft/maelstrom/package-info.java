@@ -2,10 +2,11 @@
 
 /**
  * A member as Maelstrom drives it: one line of JSON is one message, on standard input and output.
+ * {@link dev.balsa.raft.maelstrom.MaelstromNode} runs your own state machine that way.
  *
  * <pre>
- *   stdin -> Main -> Node -> RaftNode -> Database       what clients ask goes through the log, or is read by ReadIndex
- *              \-> MaelstromTransport -> RaftNode        what members say to each other
+ *   stdin -> Main -> Node -> Member -> RaftNode -> machine   clients' requests
+ *                       \-> MaelstromTransport -> RaftNode   peers' messages
  *   stdout &lt;- Lines &lt;- all of them
  * </pre>
  */

@@ -28,6 +28,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /** Nodes in this process, and between them lines as Maelstrom would carry them. */
@@ -40,6 +41,11 @@ final class LocalNetwork {
   private final LinkedBlockingQueue<Envelope> answers = new LinkedBlockingQueue<>();
   private volatile Predicate<Envelope> isLost = message -> false;
   private LeaseReads leases = LeaseReads.OFF;
+  private Member.Starter starter = DatabaseMember::start;
+  private Consumer<Throwable> onBroken =
+      cause -> {
+        throw new AssertionError(cause);
+      };
   private int lastMessage;
 
   /** A node, its input, and what writes its output. */
@@ -60,6 +66,12 @@ final class LocalNetwork {
     leases = settings;
   }
 
+  /** Applies to the nodes that start later. */
+  void use(Member.Starter members, Consumer<Throwable> failures) {
+    starter = members;
+    onBroken = failures;
+  }
+
   /** Starts a node, and tells it who it is. */
   ObjectNode start(String name) throws InterruptedException {
     run(name);
@@ -78,15 +90,7 @@ final class LocalNetwork {
     Thread output = new Thread(lines);
     output.start();
     Node node =
-        new Node(
-            lines,
-            files,
-            directory.resolve(name),
-            leaderWait,
-            leases,
-            cause -> {
-              throw new AssertionError(cause);
-            });
+        new Node(starter, lines, files, directory.resolve(name), leaderWait, leases, onBroken);
     places.put(name, new Place(node, Executors.newSingleThreadExecutor(), output));
   }
 

@@ -142,6 +142,14 @@ class MaelstromTransportTest {
   }
 
   @Test
+  void aPartOfACheckpointIsFetched() throws Exception {
+    open();
+    fetching.fetchCheckpoint(REQUEST, 100_000, receiver);
+    assertThat(receiver.outcomes.poll(DEADLINE_SECONDS, TimeUnit.SECONDS)).isEqualTo("complete");
+    assertThat(receiver.arrived.size()).isEqualTo(100_000);
+  }
+
+  @Test
   void anEmptySnapshotIsFetched() throws Exception {
     assertThat(fetch(0)).isEqualTo("complete");
   }
@@ -221,6 +229,11 @@ class MaelstromTransportTest {
 
     @Override
     public void onRefused(long peer, Transport.RefusedHandshake refused) {}
+
+    @Override
+    public SnapshotStore.Source openCheckpoint(long group, EntryId id, long end) {
+      return new MemorySnapshot((int) end).source();
+    }
 
     @Override
     public SnapshotStore.Source openSnapshot(long group, EntryId id) {

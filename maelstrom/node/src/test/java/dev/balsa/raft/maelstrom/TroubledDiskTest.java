@@ -2,6 +2,7 @@
 package dev.balsa.raft.maelstrom;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.wal.fs.FileSystem;
 import dev.balsa.raft.wal.fs.StorageFile;
@@ -10,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,6 +35,27 @@ class TroubledDiskTest {
       assertThat(path).hasContent("newer");
       assertThat(Files.size(path)).isEqualTo(5);
     }
+  }
+
+  @Test
+  void eachFaultCountsTheOperationsThatItAffected() throws IOException {
+    TroubledDisk disk = new TroubledDisk(FileSystem.real());
+    try (StorageFile file = disk.create(directory.resolve("file"))) {
+      file.write(bytes("old"), 0);
+      file.force();
+      disk.fill(true);
+      disk.slowDown(1);
+      file.write(bytes("new"), 0);
+      assertThatThrownBy(() -> file.write(bytes("er"), 3)).hasMessageContaining("No space");
+      file.force();
+      disk.fill(false);
+      disk.slowDown(0);
+      file.force();
+    }
+    assertThat(List.of(disk.failedWrites(), disk.slowedSyncs())).containsExactly(1L, 1L);
+    disk.fill(true);
+    disk.slowDown(1);
+    assertThat(List.of(disk.failedWrites(), disk.slowedSyncs())).containsExactly(0L, 0L);
   }
 
   private static ByteBuffer bytes(String text) {

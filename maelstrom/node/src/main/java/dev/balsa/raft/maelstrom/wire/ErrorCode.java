@@ -17,7 +17,9 @@ public enum ErrorCode {
   /** Definite: there is no such key. */
   KEY_DOES_NOT_EXIST(20),
   /** Definite: the key has another value than the one expected. */
-  PRECONDITION_FAILED(22);
+  PRECONDITION_FAILED(22),
+  /** Definite: the state machine has rejected the request. */
+  ABORT(14);
 
   private final int code;
 
