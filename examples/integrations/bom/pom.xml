@@ -59,6 +59,11 @@
       </dependency>
       <dependency>
         <groupId>dev.balsa</groupId>
+        <artifactId>maelstrom-node</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.balsa</groupId>
         <artifactId>balsa-remote</artifactId>
         <version>${project.version}</version>
       </dependency>

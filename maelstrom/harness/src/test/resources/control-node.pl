@@ -144,6 +144,7 @@ my %handlers = (
   },
   echo => sub {
     $output{$trait}->() if $output{$trait};
+    if (is('star')) { send_to($_, {type => 'push', added => {}}) for $me eq 'n1' ? @peers : 'n1' }
     sleep 1.2 if is('slow');
     return error(10) if is('refuses');
     return {echo => is('garbles') ? 'other' : $_[0]{echo}, is('wrong-type') ? (type => 'echo') : ()};
@@ -172,6 +173,14 @@ my %handlers = (
   },
   txn => \&transaction,
 );
+
+# How the node answers the faults that need its cooperation.
+my %cooperation = (
+  declines   => error(11),
+  unaffected => {slowed_syncs => 0, failed_writes => 0, changed => JSON::PP::false},
+  affected   => {slowed_syncs => 1, failed_writes => 1, changed => JSON::PP::true},
+);
+if ($cooperation{$trait}) { $handlers{$_} = sub { $cooperation{$trait} } for qw(balsa_disk balsa_learners) }
 
 sub handle {
   my ($message) = @_;

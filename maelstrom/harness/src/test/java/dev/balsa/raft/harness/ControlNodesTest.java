@@ -130,6 +130,17 @@ class ControlNodesTest {
   }
 
   @Test
+  void partitionLeaderCutsOffTheNodeThatAllOthersTalkTo() throws IOException {
+    String flags = "--node-count 3 --nemesis partition-leader --nemesis-interval 100";
+    Run run =
+        runUntilConclusive(
+            new Control("echo", "star", flags, "VALID", "faults {partition-leader=1}"));
+    assertThat(run.store.resolve("latest/history.jsonl"))
+        .content()
+        .contains("\"fault\":\"partition-leader\",\"what\":\"n1\"");
+  }
+
+  @Test
   void stderrIsPrintedWhileTheTestRuns() throws Exception {
     StringWriter output = new StringWriter();
     FutureTask<Run> test =

@@ -52,6 +52,19 @@ class MaelstromTest {
     assertThat(Files.readAllLines(directory.resolve("history.jsonl"))).hasSizeGreaterThan(10);
   }
 
+  @Test
+  @Tag("extended")
+  void aTypedMachineIsValidUnderAllFaults() throws Exception {
+    String flags =
+        "--concurrency 2n --rate 60 --time-limit 50 --nemesis-interval 2 --nemesis partition,"
+            + "partition-leader,kill,pause,loss,duplicate,slow-disk,full-disk,membership,power-cut"
+            + " -- --typed";
+    int code = Runs.run(store, Runs.node(), "lin-kv", flags.split(" "));
+    JsonNode results = Runs.results(store, "lin-kv");
+    assertThat(code).as(results.toPrettyString()).isZero();
+    assertThat(results.get("nemesis")).as("valid? and the ten").hasSize(11);
+  }
+
   /** Faults that the node takes part in. */
   @Test
   @Tag("extended")

@@ -185,8 +185,8 @@ abstract class Meddling implements Fault {
       for (String node : off) {
         // No answer from a node that is paused: then it writes nothing either.
         ObjectNode reply =
-            cluster.ask(node, request().put("hold_back", true), 100, TimeUnit.MILLISECONDS);
-        hadEffect |= reply == null || isOk(reply);
+            cluster.ask(node, request().put("hold_back", true), 500, TimeUnit.MILLISECONDS);
+        hadEffect |= reply != null && isOk(reply);
       }
       // What was written before is in the cache; let there be something that is not.
       TimeUnit.MILLISECONDS.sleep(random.nextInt(50, 500));

@@ -7,6 +7,7 @@ import static dev.balsa.raft.waiting.Waits.pause;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.harness.json.Json;
+import dev.balsa.raft.harness.network.Interference.Cause;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -51,6 +52,21 @@ class MessageNetworkTest {
     pause(200); // for duplicates, whose number is not known
     await(() -> network.counts().received() + network.counts().lost() >= sent);
     return arrived.size();
+  }
+
+  @Test
+  void overlappingFaultsKeepTheirOwnCutsAndCounts() throws Exception {
+    Set<Network.Link> links = Set.of(new Network.Link("n0", "n1"));
+    network.cut(Cause.LEADER_PARTITION, links);
+    network.cut(links);
+    network.cut(Set.of());
+    assertThat(arrivingOf(3)).isZero();
+    network.lose(1);
+    network.send(message("n0", "n1", 3));
+    assertThat(network.interference().drainCount(Cause.LEADER_PARTITION)).isEqualTo(3);
+    assertThat(network.interference().drainCount(Cause.LEADER_PARTITION)).isZero();
+    assertThat(network.interference().drainCount(Cause.PARTITION)).isZero();
+    assertThat(network.interference().drainCount(Cause.LOSS)).isZero();
   }
 
   @Test

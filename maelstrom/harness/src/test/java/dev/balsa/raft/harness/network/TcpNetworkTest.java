@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.harness.network;
 
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import dev.balsa.raft.harness.network.Interference.Cause;
 import dev.balsa.raft.harness.network.Network.Link;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -68,6 +70,7 @@ class TcpNetworkTest {
     network.isolate("n1");
     caller.getOutputStream().write(2);
     assertSilent(called);
+    await(() -> network.interference().drainCount(Cause.ISOLATION) == 1);
     network.reconnect();
     assertThat(called.getInputStream().read()).isEqualTo(-1);
   }
@@ -86,6 +89,7 @@ class TcpNetworkTest {
   void aCutClosesOneWayOnly() throws IOException {
     network.cut(Set.of(FORTH));
     caller.getOutputStream().write(3);
+    await(() -> network.interference().drainCount(Cause.PARTITION) == 1);
     assertPasses(called, caller, 4);
     assertSilent(called);
     network.cut(Set.of());
@@ -106,6 +110,7 @@ class TcpNetworkTest {
     network.lose(1);
     caller.getOutputStream().write(5);
     assertThat(called.getInputStream().read()).isEqualTo(-1);
+    assertThat(network.interference().drainCount(Cause.LOSS)).isEqualTo(1);
   }
 
   @Test
