@@ -22,25 +22,8 @@
   <dependencies>
     <dependency>
       <groupId>dev.balsa</groupId>
-      <artifactId>raft-core</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.balsa</groupId>
-      <artifactId>raft-storage-wal</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.balsa</groupId>
-      <artifactId>raft-transport-netty</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.balsa</groupId>
-      <artifactId>balsa-remote</artifactId>
+      <artifactId>balsa-server</artifactId>
       <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>org.slf4j</groupId>
-      <artifactId>slf4j-simple</artifactId>
-      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>dev.balsa</groupId>
@@ -62,12 +45,6 @@
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.balsa</groupId>
-      <artifactId>balsa-server</artifactId>
-      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -164,7 +164,7 @@ final class LockRequest {
   }
 
   private CompletableFuture<Long> propose(Locks.Command command) {
-    return client.propose(command).thenApply(Indexed::result);
+    return client.propose(command).thenApply(Indexed::value);
   }
 
   private <T> T answerOf(CompletableFuture<T> call)

@@ -1,40 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.locks;
 
-import dev.balsa.raft.netty.NettyTransport;
-import dev.balsa.raft.node.*;
-import dev.balsa.raft.service.Applied;
-import dev.balsa.raft.wal.*;
-import dev.balsa.remote.*;
+import dev.balsa.server.BalsaServer;
 import java.nio.file.Path;
 
-/** Arguments: DIRECTORY PORT ID. */
+/**
+ * One of the three members on loopback that {@code bin/locks} runs. It derives the settings from
+ * the arguments DIRECTORY PORT ID. Any other arguments go to {@link LockService}.
+ */
 class LockServer {
-  public static void main(String[] args) throws Exception {
-    int port = Integer.parseInt(args[1]);
-    long id = Long.parseLong(args[2]);
-    Members members = Members.none();
-    for (long n = 1; n <= 3; n++) {
-      members = members.and(n, address(port + 10 + n), "").withClientAddress(n, address(port + n));
+  public static void main(String[] args) {
+    if (args.length == 3 && args[1].matches("\\d+") && args[2].matches("\\d+")) {
+      run(Path.of(args[0], args[2]), Integer.parseInt(args[1]), Long.parseLong(args[2]));
+    } else {
+      LockService.main(args);
     }
-    Locks locks = new Locks();
-    try (var node =
-            RaftNode.<Applied<Long>>builder()
-                .self(id)
-                .storage(Wal.in(WalConfig.of(Path.of(args[0], args[2])).withSegmentBytes(4 << 20)))
-                .transport(NettyTransport.builder().bind(members.addresses().get(id)).build())
-                .stateMachine(locks)
-                .bootstrap(members, "locks")
-                .preset()
-                .start();
-        var server =
-            RemoteServer.of(Locks.PROTOCOL, node, locks, Locks::holder)
-                .bind(address(port + id))
-                .authorizer(Authorizer.ALLOW_ALL) // admits balsa-admin; loopback only
-                .start()) {
-      System.out.println("member " + id + " serves " + server.address());
-      node.terminated().get();
-    }
+  }
+
+  private static void run(Path directory, int port, long id) {
+    BalsaServer.of(Locks.PROTOCOL, new Locks(), Locks::holder)
+        .onStart(server -> System.out.println("member " + id + " serves " + server.remoteAddress()))
+        .run(
+            "--id=" + id,
+            "--data-dir=" + directory.toAbsolutePath(),
+            "--members=1=%s,2=%s,3=%s"
+                .formatted(address(port + 11L), address(port + 12L), address(port + 13L)),
+            "--cluster-token=locks",
+            "--remote.bind=" + address(port + id),
+            "--remote.allow-any-admin",
+            "--wal.segment-bytes=4MB");
   }
 
   private static String address(long port) {

@@ -22,6 +22,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -98,6 +100,31 @@ class ScriptTest {
     assertThat(tutorial.number("printing with token (\\d+)")).isGreaterThan(tokens.get(4));
 
     tokensRiseAfterARecoveryThatLostTheHolder(restarted, port);
+  }
+
+  /**
+   * The archive is member 1's directory as release 792c0118 left it after SIGKILL. Its cluster
+   * issued token 8, took a snapshot, removed members 2 and 3 so that it can run on any port, and
+   * issued token 50.
+   */
+  @Test
+  void tokensRiseOnTheDataOfAnEarlierRelease() throws Exception {
+    Path data = directory.resolve("data/1");
+    unzip(Path.of("src/test/resources/member-792c0118.zip"), data);
+    int port = freeBasePort();
+    Run member = locks("member", "data", "" + port, "1");
+    await("member 1", () -> member.output().contains(" serves "));
+
+    try (var client =
+        RemoteClient.builder("127.0.0.1:" + (port + 1))
+            .discovery(false)
+            .timeout(Duration.ofMinutes(2))
+            .build(Locks.PROTOCOL)) {
+      long token = client.propose(new Locks.Acquire("next", "printer", 3600)).get().value();
+      assertThat(token).isGreaterThan(50);
+      assertThat(client.query("printer").get()).isEqualTo(token);
+    }
+    assertThat(data.resolve("wal")).as("a second log").doesNotExist();
   }
 
   @Test
@@ -181,6 +208,16 @@ class ScriptTest {
       assertThat(List.of(tokens().get(4), lost, next, tokens().get(5)))
           .isSorted()
           .doesNotHaveDuplicates();
+    }
+  }
+
+  private static void unzip(Path archive, Path target) throws IOException {
+    try (ZipFile zip = new ZipFile(archive.toFile())) {
+      for (ZipEntry entry : zip.stream().toList()) {
+        Path file = target.resolve(entry.getName());
+        Files.createDirectories(file.getParent());
+        Files.copy(zip.getInputStream(entry), file);
+      }
     }
   }
 
