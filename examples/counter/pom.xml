@@ -53,6 +53,13 @@
       <artifactId>archunit-junit5</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- For the program of the getting-started page, which SnippetsTest runs. -->
+    <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>balsa-server</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The snippets of docs/4-operate/backup.md. */
+/** The backup snippets of docs/5-reference/operating-from-java.md. */
 @Timeout(300)
 class BackupPageTest {
   @TempDir Path directory;

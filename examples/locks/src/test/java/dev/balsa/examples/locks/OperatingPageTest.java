@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.examples.counter;
+package dev.balsa.examples.locks;
 
 import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
 import static dev.balsa.raft.waiting.Waits.await;
@@ -11,11 +11,13 @@ import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.Refusal.Reason;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.netty.tls.Certificates;
-import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.service.TypedGroup;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.raft.wal.Wal;
+import dev.balsa.raft.wal.WalConfig;
+import dev.balsa.server.BalsaServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.ExecutionException;
@@ -23,55 +25,48 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the code that the README and the membership and security pages quote. */
+/** The membership and TLS snippets of docs/5-reference/operating-from-java.md. */
 @Timeout(300)
-class ManualExamplesTest {
+class OperatingPageTest {
   @Test
-  void aNodeServesRequestsAndAdmitsAMember(@TempDir Path root) throws Exception {
-    Path directory = root.resolve("1");
-    String address = FreePorts.address();
-    Members members = Members.of("1=" + address);
-
-    Counter counter = new Counter();
-    RaftNode<Long> node =
-        RaftNode.<Long>builder()
-            .self(1)
-            .storage(Wal.in(directory))
-            .transport(NettyTransport.builder().bind(address).build())
-            .stateMachine(counter)
-            .bootstrap(members, "counter")
-            .start();
-    try (node) {
-      long sum = node.propose(Counter.add(5)).get();
-      long value = node.read(counter::value).get();
-      assertThat(sum).isEqualTo(5);
-      assertThat(value).isEqualTo(5);
-      addMember(node, address, root.resolve("4"), FreePorts.address());
+  void aMemberJoinsAndIsPromoted(@TempDir Path root) throws Exception {
+    String seed = FreePorts.address();
+    try (var server =
+        BalsaServer.of(new Locks())
+            .start(
+                "--id=1",
+                "--data-dir=" + root.resolve("1"),
+                "--members=1=" + seed,
+                "--wal.segment-bytes=1MB")) {
+      addMember(
+          server.group().node(), seed, WalConfig.of(root.resolve("4")).withSegmentBytes(1 << 20));
     }
   }
 
-  private static void addMember(RaftNode<Long> leader, String seed, Path directory, String address)
-      throws Exception {
-    RaftNode<Long> joiner =
-        RaftNode.<Long>builder()
+  private static void addMember(RaftNode<?> leader, String seed, WalConfig log) throws Exception {
+    awaitSettled(leader);
+    String address = FreePorts.address();
+    var joiner =
+        RaftNode.builder()
+            .preset()
             .self(4)
-            .storage(Wal.in(directory))
+            .storage(Wal.in(log))
             .transport(NettyTransport.builder().bind(address).build())
-            .stateMachine(new Counter())
             .join(seed) // asked only until this node is a member
-            .start();
-    try (joiner) {
-      awaitSettled(leader);
+            .startWith(new Locks(), TypedGroup::of);
+    try (var node = joiner.node()) {
       leader.changeMembership(MembershipChange.none().addLearner(Member.of(4, address))).get();
-      awaitSettled(leader, joiner);
-      joiner.readIndex().get();
+      awaitSettled(leader, node);
+      node.readIndex().get();
       await(() -> tryPromote(leader));
-      assertThat(joiner.propose(Counter.add(2)).get()).isEqualTo(7);
+      long token =
+          joiner.proposeOnce("job-1", new Locks.Acquire("ann", "printer", 600)).get().value();
+      assertThat(joiner.read(locks -> locks.holder("printer")).get()).isEqualTo(token);
       assertThat(leader.status().membership().voters().contains(4)).isTrue();
     }
   }
 
-  private static boolean tryPromote(RaftNode<Long> leader) throws InterruptedException {
+  private static boolean tryPromote(RaftNode<?> leader) throws InterruptedException {
     try {
       leader.changeMembership(MembershipChange.none().promote(4)).get();
       return true;
@@ -86,7 +81,7 @@ class ManualExamplesTest {
 
   @Test
   void tlsNamesAMissingCertificateFile() {
-    assertThatThrownBy(ManualExamplesTest::tlsTransport)
+    assertThatThrownBy(OperatingPageTest::tlsTransport)
         .isInstanceOf(IOException.class)
         .hasMessageContaining("member.crt");
   }
@@ -95,7 +90,7 @@ class ManualExamplesTest {
     Certificates certificates =
         Certificates.of(Path.of("member.crt"), Path.of("member.key"), Path.of("ca.crt"));
     NettyTransport transport =
-        NettyTransport.builder().bind("10.0.0.1:7001").tls(certificates).build();
+        NettyTransport.builder().bind("10.0.0.1:7101").tls(certificates).build();
     return transport;
   }
 }
