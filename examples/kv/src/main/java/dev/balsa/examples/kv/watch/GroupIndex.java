@@ -2,103 +2,118 @@
 package dev.balsa.examples.kv.watch;
 
 import dev.balsa.examples.kv.store.KeyRange;
-import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
+import java.util.Comparator;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 
 /**
- * Finds the groups whose range has a key: those of a single key by that, the others in a balanced
- * tree over an array, in the order of their starts, in which each node knows the highest end below
- * it.
- *
- * <p>Built as a whole, when it is needed for the first time after groups have come or gone.
+ * Finds the groups whose range has a key. An interval tree: groups are ordered by their first key,
+ * and each node knows the highest end in its subtree. Random priorities balance it (a treap), so a
+ * change takes logarithmic time whatever keys clients choose. They do not affect any result.
  */
 final class GroupIndex {
-  private final Map<ByteBuffer, List<WatchGroup>> singles = new HashMap<>();
-  private final WatchGroup[] ranges;
+  private static final Comparator<byte[]> ENDS = Comparator.nullsLast(Arrays::compareUnsigned);
 
-  /** For the node at i, the highest end of the subtree of which it is the root; null for none. */
-  private final byte[][] highestEnd;
+  private static final Comparator<WatchFilter> ORDER =
+      Comparator.comparing((WatchFilter filter) -> filter.range().from(), Arrays::compareUnsigned)
+          .thenComparing(filter -> filter.range().to(), ENDS)
+          .thenComparing(WatchFilter::puts)
+          .thenComparing(WatchFilter::deletes)
+          .thenComparing(WatchFilter::previous);
 
-  GroupIndex(Collection<WatchGroup> groups) {
-    List<WatchGroup> others = new ArrayList<>();
-    for (WatchGroup group : groups) {
-      KeyRange range = group.filter.range();
-      if (isSingle(range)) {
-        singles
-            .computeIfAbsent(ByteBuffer.wrap(range.from()), key -> new ArrayList<>(1))
-            .add(group);
-      } else {
-        others.add(group);
-      }
-    }
-    ranges = others.toArray(WatchGroup[]::new);
-    Arrays.sort(
-        ranges, (a, b) -> Arrays.compareUnsigned(a.filter.range().from(), b.filter.range().from()));
-    highestEnd = new byte[ranges.length][];
-    fill(0, ranges.length);
+  private Node root;
+
+  /** Adds a group whose filter no other has. */
+  void add(WatchGroup group) {
+    root = add(root, group);
   }
 
-  private static boolean isSingle(KeyRange range) {
-    int length = range.from().length;
-    return range.to() != null
-        && range.to().length == length + 1
-        && range.to()[length] == 0
-        && Arrays.equals(range.from(), 0, length, range.to(), 0, length);
+  private static Node add(Node node, WatchGroup group) {
+    if (node == null) {
+      return new Node(group).link(null, null);
+    }
+    if (ORDER.compare(group.filter, node.group.filter) < 0) {
+      Node left = add(node.left, group);
+      return left.priority > node.priority
+          ? left.link(left.left, node.link(left.right, node.right))
+          : node.link(left, node.right);
+    }
+    Node right = add(node.right, group);
+    return right.priority > node.priority
+        ? right.link(node.link(node.left, right.left), right.right)
+        : node.link(node.left, right);
   }
 
-  private byte[] fill(int low, int high) {
-    int middle = (low + high) >>> 1;
-    byte[] end = ranges.length == 0 ? null : ranges[middle].filter.range().to();
-    if (low < middle) {
-      end = higher(end, fill(low, middle));
-    }
-    if (middle + 1 < high) {
-      end = higher(end, fill(middle + 1, high));
-    }
-    if (low < high) {
-      highestEnd[middle] = end;
-    }
-    return end;
+  /** Removes a group that was added. */
+  void remove(WatchGroup group) {
+    root = remove(root, group);
   }
 
-  private static byte[] higher(byte[] a, byte[] b) {
-    if (a == null || b == null) {
-      return null;
+  private static Node remove(Node node, WatchGroup group) {
+    if (node.group == group) {
+      return merge(node.left, node.right);
     }
-    return Arrays.compareUnsigned(a, b) >= 0 ? a : b;
+    return ORDER.compare(group.filter, node.group.filter) < 0
+        ? node.link(remove(node.left, group), node.right)
+        : node.link(node.left, remove(node.right, group));
   }
 
-  /** Shows the groups whose range has this key. */
+  private static Node merge(Node lower, Node higher) {
+    if (lower == null || higher == null) {
+      return lower == null ? higher : lower;
+    }
+    return lower.priority > higher.priority
+        ? lower.link(lower.left, merge(lower.right, higher))
+        : higher.link(merge(lower, higher.left), higher.right);
+  }
+
+  /** Shows the groups whose range has this key. The visitor must not change the index. */
   void find(byte[] key, Consumer<WatchGroup> visitor) {
-    List<WatchGroup> single = singles.isEmpty() ? null : singles.get(ByteBuffer.wrap(key));
-    if (single != null) {
-      single.forEach(visitor);
-    }
-    find(0, ranges.length, key, visitor);
+    find(root, key, visitor);
   }
 
-  private void find(int low, int high, byte[] key, Consumer<WatchGroup> visitor) {
-    if (low >= high) {
+  private static void find(Node node, byte[] key, Consumer<WatchGroup> visitor) {
+    if (node == null || ENDS.compare(node.highestEnd, key) <= 0) {
       return;
     }
-    int middle = (low + high) >>> 1;
-    byte[] end = highestEnd[middle];
-    if (end != null && Arrays.compareUnsigned(end, key) <= 0) {
-      return;
-    }
-    find(low, middle, key, visitor);
-    KeyRange range = ranges[middle].filter.range();
+    find(node.left, key, visitor);
+    KeyRange range = node.group.filter.range();
     if (Arrays.compareUnsigned(range.from(), key) <= 0) {
-      if (range.contains(key)) {
-        visitor.accept(ranges[middle]);
+      if (ENDS.compare(key, range.to()) < 0) {
+        visitor.accept(node.group);
       }
-      find(middle + 1, high, key, visitor);
+      find(node.right, key, visitor);
+    }
+  }
+
+  private static final class Node {
+    final WatchGroup group;
+    final int priority = ThreadLocalRandom.current().nextInt();
+    Node left;
+    Node right;
+
+    /** Null if a range in this subtree has no end. */
+    byte[] highestEnd;
+
+    Node(WatchGroup group) {
+      this.group = group;
+    }
+
+    /** Sets the children, and returns this node. */
+    Node link(Node newLeft, Node newRight) {
+      left = newLeft;
+      right = newRight;
+      highestEnd = group.filter.range().to();
+      cover(left);
+      cover(right);
+      return this;
+    }
+
+    private void cover(Node child) {
+      if (child != null && ENDS.compare(child.highestEnd, highestEnd) > 0) {
+        highestEnd = child.highestEnd;
+      }
     }
   }
 }

@@ -6,13 +6,15 @@ import dev.balsa.examples.kv.store.RevisionLog;
 import dev.balsa.examples.kv.store.State;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Queue;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
@@ -29,8 +31,8 @@ import org.slf4j.LoggerFactory;
  * arrives in that order, so what was announced as told has been told before.
  *
  * <p>Invariant: a watcher is either up to date, that is, told all that it wants up to {@link
- * #seen}, and in its group's set; or it is in {@link #behind}, with a revision of its own; or it
- * has ended.
+ * #seen}, and in its group's set; or it is in {@link #behind} or {@link #ahead}, with a revision of
+ * its own; or it has ended. A turn visits no idle watcher or stream.
  *
  * <p><b>Threads.</b> {@link #execute}, {@link #wake}, {@link #onCompacting} and {@link #open}: any.
  * {@link #turn}: one at a time.
@@ -66,8 +68,15 @@ public final class WatchHub {
   private boolean isClosed;
   private final Map<WatchFilter, WatchGroup> groups = new HashMap<>();
 
-  /** Null when it is out of date. */
-  private GroupIndex index;
+  private final GroupIndex index = new GroupIndex();
+  private long createdWatchers;
+  private long endedWatchers;
+
+  /** Watchers that start at a future revision, the earliest first. */
+  private final NavigableSet<Watcher> ahead =
+      new TreeSet<>(
+          Comparator.comparingLong((Watcher watcher) -> watcher.next)
+              .thenComparingLong(watcher -> watcher.sequence));
 
   /** In the order of their turns. */
   private final Set<Watcher> behind = new LinkedHashSet<>();
@@ -83,8 +92,8 @@ public final class WatchHub {
   /** Streams that have asked for progress and were not told yet. */
   private final Set<WatchStream> askedForProgress = new LinkedHashSet<>();
 
-  /** Streams whose clients ask for nothing more, and what is to be done at their end. */
-  private final Map<WatchStream, Runnable> lastWishes = new LinkedHashMap<>();
+  /** Streams that have lost a watcher or were half-closed, and may have to be closed. */
+  private final Set<WatchStream> maybeDone = new LinkedHashSet<>();
 
   /**
    * A hub.
@@ -188,7 +197,7 @@ public final class WatchHub {
     closeThoseDone();
     behindCount = behind.size();
     streamCount = streams.size();
-    watcherCount = groups.values().stream().mapToInt(group -> group.size).sum();
+    watcherCount = (int) (createdWatchers - endedWatchers);
     if (isMore) {
       return 0;
     }
@@ -232,9 +241,6 @@ public final class WatchHub {
   }
 
   private Set<WatchGroup> collect(State state, long from) {
-    if (index == null) {
-      index = new GroupIndex(groups.values());
-    }
     Set<WatchGroup> touched = new LinkedHashSet<>();
     RevisionLog writes = state.log();
     int[] collected = {0};
@@ -292,6 +298,9 @@ public final class WatchHub {
 
   /** Returns whether there is more that could be told at once. */
   private boolean serveBehind() {
+    while (!ahead.isEmpty() && ahead.first().next <= seen.revision() + 1) {
+      behind.add(ahead.pollFirst());
+    }
     if (behind.isEmpty()) {
       return false;
     }
@@ -385,14 +394,18 @@ public final class WatchHub {
     if (group == null) {
       group = new WatchGroup(creation.filter());
       groups.put(creation.filter(), group);
-      index = null;
+      index.add(group);
     }
     group.size++;
-    Watcher watcher = new Watcher(stream, id, group, creation);
+    Watcher watcher = new Watcher(stream, id, group, creation, createdWatchers++);
+    stream.liveWatchers++;
     stream.watchers.put(id, watcher);
     long start = creation.startRevision();
     if (start == 0 || start == seen.revision() + 1) {
       catchUp(watcher);
+    } else if (start > seen.revision()) {
+      watcher.next = start;
+      ahead.add(watcher);
     } else {
       // There is no revision before the first; but what was compacted is asked for all the same.
       watcher.next = start < 0 ? 0 : start;
@@ -420,16 +433,20 @@ public final class WatchHub {
 
   void closeWhenDone(WatchStream stream, Runnable atLast) {
     if (!stream.isClosed) {
-      lastWishes.put(stream, atLast);
+      stream.onDone = atLast;
+      maybeDone.add(stream);
     }
   }
 
   private void closeThoseDone() {
-    for (WatchStream stream : List.copyOf(lastWishes.keySet())) {
-      if (stream.hasNoWatcher() && !askedForProgress.contains(stream)) {
-        Runnable atLast = lastWishes.get(stream);
+    for (WatchStream stream : List.copyOf(maybeDone)) {
+      if (askedForProgress.contains(stream)) {
+        continue;
+      }
+      maybeDone.remove(stream);
+      if (!stream.isClosed && stream.onDone != null && stream.liveWatchers == 0) {
         close(stream);
-        atLast.run();
+        stream.onDone.run();
       }
     }
   }
@@ -440,7 +457,6 @@ public final class WatchHub {
       openStreams.decrementAndGet();
     }
     askedForProgress.remove(stream);
-    lastWishes.remove(stream);
     stream.watchers.values().forEach(this::end);
     stream.watchers.clear();
   }
@@ -452,13 +468,17 @@ public final class WatchHub {
     watcher.isEnded = true;
     watcher.isUpToDate = false;
     behind.remove(watcher);
+    ahead.remove(watcher);
     progress.remove(watcher);
+    endedWatchers++;
+    watcher.stream.liveWatchers--;
+    maybeDone.add(watcher.stream);
     WatchGroup group = watcher.group;
     group.upToDate.remove(watcher);
     group.size--;
     if (group.size == 0) {
       groups.remove(group.filter);
-      index = null;
+      index.remove(group);
     }
   }
 
@@ -487,7 +507,7 @@ public final class WatchHub {
     }
   }
 
-  /** How many watchers have a revision of their own. Any thread; may be a turn old. */
+  /** How many watchers are behind. Any thread; may be a turn old. */
   public int behindCount() {
     return behindCount;
   }

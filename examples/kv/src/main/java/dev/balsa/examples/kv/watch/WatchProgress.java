@@ -2,9 +2,9 @@
 package dev.balsa.examples.kv.watch;
 
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
+import java.util.NavigableSet;
+import java.util.TreeSet;
 import java.util.concurrent.ThreadLocalRandom;
 
 /** Who wants to be told of progress, and when. The hub's thread alone. */
@@ -13,20 +13,23 @@ final class WatchProgress {
   private static final int JITTER_PERCENT = 10;
 
   private final long intervalNanos;
-  private final Set<Watcher> watchers = new LinkedHashSet<>();
 
-  /** No watcher is due before. */
-  private long nextNanos;
+  /** The next one that is due comes first. */
+  private final NavigableSet<Watcher> watchers = new TreeSet<>(WatchProgress::compare);
 
   WatchProgress(long intervalNanos) {
     this.intervalNanos = intervalNanos;
   }
 
+  private static int compare(Watcher a, Watcher b) {
+    long later = a.progressDueNanos - b.progressDueNanos;
+    return later != 0 ? Long.signum(later) : Long.compare(a.sequence, b.sequence);
+  }
+
   void add(Watcher watcher, long nowNanos) {
-    schedule(watcher, nowNanos);
-    if (watchers.isEmpty() || watcher.progressDueNanos - nextNanos < 0) {
-      nextNanos = watcher.progressDueNanos;
-    }
+    long jitter = ThreadLocalRandom.current().nextLong(intervalNanos * JITTER_PERCENT / 100 + 1);
+    watcher.progressDueNanos = nowNanos + Math.max(1, intervalNanos + jitter);
+    watcher.wasTold = false;
     watchers.add(watcher);
   }
 
@@ -34,34 +37,21 @@ final class WatchProgress {
     watchers.remove(watcher);
   }
 
-  private void schedule(Watcher watcher, long nowNanos) {
-    long jitter = ThreadLocalRandom.current().nextLong(intervalNanos * JITTER_PERCENT / 100 + 1);
-    watcher.progressDueNanos = nowNanos + intervalNanos + jitter;
-    watcher.wasTold = false;
-  }
-
   /** Those whose time it is, and who have not been told anything else meanwhile. */
   List<Watcher> due(long nowNanos) {
-    if (watchers.isEmpty() || nextNanos - nowNanos > 0) {
-      return List.of();
-    }
     List<Watcher> due = new ArrayList<>();
-    long next = nowNanos + 2 * intervalNanos;
-    for (Watcher watcher : watchers) {
-      if (watcher.progressDueNanos - nowNanos <= 0) {
-        if (!watcher.wasTold) {
-          due.add(watcher);
-        }
-        schedule(watcher, nowNanos);
+    while (!watchers.isEmpty() && watchers.first().progressDueNanos - nowNanos <= 0) {
+      Watcher watcher = watchers.pollFirst();
+      if (!watcher.wasTold) {
+        due.add(watcher);
       }
-      next = Math.min(next, watcher.progressDueNanos);
+      add(watcher, nowNanos);
     }
-    nextNanos = next;
     return due;
   }
 
   /** Negative for never. */
   long nanosToNext(long nowNanos) {
-    return watchers.isEmpty() ? -1 : Math.max(1, nextNanos - nowNanos);
+    return watchers.isEmpty() ? -1 : Math.max(1, watchers.first().progressDueNanos - nowNanos);
   }
 }

@@ -16,6 +16,12 @@ public final class WatchStream {
   /** By id, also those that have ended and whose client has not said yet that it knows. */
   final Map<Long, Watcher> watchers = new LinkedHashMap<>();
 
+  /** How many of them have not ended. */
+  int liveWatchers;
+
+  /** Null unless the stream is to be closed once it has no live watcher; runs after that. */
+  Runnable onDone;
+
   boolean isClosed;
   private final WatchHub hub;
   private long nextId;
@@ -62,10 +68,6 @@ public final class WatchStream {
    */
   public void closeWhenDone(Runnable atLast) {
     hub.execute(() -> hub.closeWhenDone(this, atLast));
-  }
-
-  boolean hasNoWatcher() {
-    return watchers.values().stream().allMatch(watcher -> watcher.isEnded);
   }
 
   /** The next id that its client has not taken. */

@@ -8,6 +8,9 @@ final class Watcher {
   final WatchGroup group;
   final WatchCreation creation;
 
+  /** Unique in the hub; orders watchers that are due at the same time or revision. */
+  final long sequence;
+
   /**
    * Where it stands while it is behind: the revision that it has to be told of next, perhaps one
    * that is still to come.
@@ -29,7 +32,8 @@ final class Watcher {
   /** Whether it was told something since the last time that was due. */
   boolean wasTold;
 
-  Watcher(WatchStream stream, long id, WatchGroup group, WatchCreation creation) {
+  Watcher(WatchStream stream, long id, WatchGroup group, WatchCreation creation, long sequence) {
+    this.sequence = sequence;
     this.stream = stream;
     this.id = id;
     this.group = group;

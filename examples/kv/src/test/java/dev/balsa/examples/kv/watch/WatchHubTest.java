@@ -438,4 +438,21 @@ class WatchHubTest {
     turnUntilIdle();
     assertThat(sink.hasFailed).isFalse();
   }
+
+  @Test
+  void watchesOnTheFutureAreNotBehindAndEachStartsAtItsRevision() {
+    for (long start : new long[] {Long.MAX_VALUE, 4, 3, 3, 3}) {
+      stream.create(creation("a", start));
+    }
+    stream.cancel(3);
+    turnUntilIdle();
+    assertThat(hub.behindCount()).isZero();
+    assertThat(hub.watcherCount()).isEqualTo(4);
+    List.of("a2", "a3", "a4").forEach(key -> put("v", key));
+    turnUntilIdle();
+    assertThat(toldTo(0)).isEmpty();
+    assertThat(toldTo(1)).containsExactly("P a4@4");
+    assertThat(toldTo(2)).containsExactly("P a3@3", "P a4@4").isEqualTo(toldTo(4));
+    assertThat(toldTo(3)).isEmpty();
+  }
 }
