@@ -97,11 +97,35 @@ public final class State {
         });
   }
 
-  /** How many keys of the range existed at {@code revision}. Takes no scan for the newest. */
+  /**
+   * How many keys of the range existed at {@code revision}. Looks at the writes since then or at
+   * the keys of the range, whichever are fewer.
+   */
   public long count(KeyRange range, long revision) {
+    long count = tree.countLive(range);
     if (revision == this.revision) {
-      return tree.countLive(range);
+      return count;
     }
+    int firstLater = log.positionOf(revision + 1);
+    if (!isLogCurrent() || log.size() - firstLater > count) {
+      return countByScan(range, revision);
+    }
+    for (int i = firstLater; i < log.size(); i++) {
+      KeyVersion write = log.get(i);
+      boolean isCreation = write.version() == 1;
+      if ((isCreation || write.isTombstone()) && range.contains(write.key())) {
+        count += isCreation ? -1 : 1;
+      }
+    }
+    return count;
+  }
+
+  /** The log of a {@link Writer#view} lacks the writes of the running batch. */
+  private boolean isLogCurrent() {
+    return log.size() > 0 && log.get(log.size() - 1).modRevision() == revision;
+  }
+
+  private long countByScan(KeyRange range, long revision) {
     long[] count = new long[1];
     scan(
         range,

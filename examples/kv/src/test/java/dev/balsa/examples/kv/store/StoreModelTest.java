@@ -162,6 +162,9 @@ class StoreModelTest {
           if (model.writes.size() < 200) {
             assertThat(writer.view().count(new KeyRange(new byte[0], null), expected))
                 .isEqualTo(model.read("", null, expected).size());
+            long earlier = Math.max(Math.max(1, model.compactRevision), expected - 2);
+            assertThat(writer.view().count(new KeyRange(new byte[0], null), earlier))
+                .isEqualTo(model.read("", null, earlier).size());
           }
           assertThat(writer.commit()).isEqualTo(expected);
         });
