@@ -45,9 +45,9 @@ final class EtcdHistory {
       case "scheduledCompactRev", "finishedCompactRev" ->
           compactRevision = Math.max(compactRevision, revisionOf(value));
       case "storageVersion" -> {
-        if (!new String(value, StandardCharsets.UTF_8).matches("3\\.[456]\\.\\d+")) {
+        if (!new String(value, StandardCharsets.UTF_8).matches("3\\.[4-7]\\.\\d+")) {
           throw new IOException(
-              "its storage version is not that of etcd 3.4 to 3.6; downgrade etcd to 3.6 first");
+              "its storage version is not that of etcd 3.4 to 3.7; downgrade etcd to 3.7 first");
         }
       }
       default -> {}

@@ -27,7 +27,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A snapshot saved by etcd 3.4 to 3.6: a bbolt database followed by its SHA-256, which a copy of
+ * A snapshot saved by etcd 3.4 to 3.7: a bbolt database followed by its SHA-256, which a copy of
  * {@code member/snap/db} lacks. Opening validates everything that is imported, without keeping the
  * keys in memory.
  */

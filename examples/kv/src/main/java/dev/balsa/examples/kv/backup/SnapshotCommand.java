@@ -99,7 +99,7 @@ public final class SnapshotCommand implements Runnable {
   static final class Restore implements java.util.concurrent.Callable<Integer> {
     @Parameters(
         paramLabel = "FILE",
-        description = "a snapshot saved from Balsa or etcd 3.4 to 3.6, or by 'wal export'")
+        description = "a snapshot saved from Balsa or etcd 3.4 to 3.7, or by 'wal export'")
     private Path file;
 
     @Mixin private MemberFlags member;
@@ -162,7 +162,7 @@ public final class SnapshotCommand implements Runnable {
   static final class Status implements java.util.concurrent.Callable<Integer> {
     @Parameters(
         paramLabel = "FILE",
-        description = "a snapshot saved from Balsa or etcd 3.4 to 3.6, or by 'wal export'")
+        description = "a snapshot saved from Balsa or etcd 3.4 to 3.7, or by 'wal export'")
     private Path file;
 
     @Option(

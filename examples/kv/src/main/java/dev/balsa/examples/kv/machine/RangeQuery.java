@@ -102,7 +102,8 @@ public final class RangeQuery {
     return found;
   }
 
-  private static boolean isFiltered(RangeRequest request) {
+  /** Whether the request selects keys by their revisions. */
+  public static boolean isFiltered(RangeRequest request) {
     return request.getMinModRevision() != 0
         || request.getMaxModRevision() != 0
         || request.getMinCreateRevision() != 0
@@ -125,7 +126,7 @@ public final class RangeQuery {
   }
 
   /** Keys come in ascending order by themselves. */
-  private static boolean needsNoSort(RangeRequest request) {
+  public static boolean needsNoSort(RangeRequest request) {
     return request.getSortTarget() == SortTarget.KEY && request.getSortOrder() != SortOrder.DESCEND;
   }
 

@@ -7,7 +7,7 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The flags of etcd 3.4 to 3.6 that a member does not implement. Each is either ignored with one
+ * The flags of etcd 3.4 to 3.7 that a member does not implement. Each is either ignored with one
  * log line, or refused. A flag that affects security, durability or which data is used must be
  * refused. To implement one, declare a picocli option and delete it here.
  *

@@ -17,8 +17,10 @@ public enum FeatureGate {
   INITIAL_CORRUPT_CHECK("InitialCorruptCheck", Stage.ALPHA, true),
   COMPACT_HASH_CHECK("CompactHashCheck", Stage.ALPHA, true),
   LEASE_READS("LeaseReads", Stage.ALPHA, true),
+  PRIORITY_REQUEST("PriorityRequest", Stage.ALPHA, false),
   SET_MEMBER_LOCAL_ADDR("SetMemberLocalAddr", Stage.ALPHA, false),
   STOP_GRPC_SERVICE_ON_DEFRAG("StopGRPCServiceOnDefrag", Stage.ALPHA, false),
+  FAST_LEASE_KEEP_ALIVE("FastLeaseKeepAlive", Stage.BETA, false),
   TXN_MODE_WRITE_WITH_SHARED_BUFFER("TxnModeWriteWithSharedBuffer", Stage.BETA, false),
   LEASE_CHECKPOINT("LeaseCheckpoint", Stage.STABLE, true),
   LEASE_CHECKPOINT_PERSIST("LeaseCheckpointPersist", Stage.STABLE, true);

@@ -181,9 +181,9 @@ class EtcdSnapshotTest {
 
   @Test
   void refusesANewerStorageVersion() throws IOException {
-    image.bucket("meta").put(text("storageVersion"), text("3.6.0"));
-    assertThat(imported(image.bytes()).state().revision()).isEqualTo(10);
     image.bucket("meta").put(text("storageVersion"), text("3.7.0"));
+    assertThat(imported(image.bytes()).state().revision()).isEqualTo(10);
+    image.bucket("meta").put(text("storageVersion"), text("3.8.0"));
     assertRefused(image.bytes(), "storage version");
   }
 

@@ -28,6 +28,10 @@ final class Wording {
   /** Numbers that are not shown at all: an empty store has none of them here. */
   private static final Set<String> SIZES = Set.of("dbSize", "dbSizeInUse");
 
+  /** Fields that the recorded version of etcd does not have. */
+  private static final Set<String> NEWER =
+      Set.of("storageVersion", "dbSizeQuota", "downgradeInfo", "hash_revision");
+
   /** Nobody chooses or counts up to numbers above; they are ids. */
   private static final long LARGEST_PLAIN_NUMBER = 1_000_000_000_000L;
 
@@ -53,7 +57,7 @@ final class Wording {
     }
     List<String> words = new ArrayList<>();
     for (Map.Entry<FieldDescriptor, Object> field : message.getAllFields().entrySet()) {
-      if (SIZES.contains(field.getKey().getName())) {
+      if (SIZES.contains(field.getKey().getName()) || NEWER.contains(field.getKey().getName())) {
         continue;
       }
       if (field.getKey().isRepeated()) {

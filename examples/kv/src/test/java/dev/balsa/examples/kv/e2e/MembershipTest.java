@@ -147,7 +147,10 @@ class MembershipTest {
       await("a started learner", () -> row(cluster, third).contains(", started, member-3, "));
       assertThat(row(cluster, third)).endsWith(", true");
       assertThat(Shell.etcdctl(third.endpoint(), "get", "a", "--consistency=s").exit()).isZero();
-      assertThat(Shell.etcdctl(third.endpoint(), "put", "a", "b").fails(1).err())
+      for (int i = 0; i < 6; i++) {
+        Shell.etcdctl(third.endpoint() + "," + at, "put", "beside-a-learner", "b").succeeds();
+      }
+      assertThat(Shell.etcdctl(third.endpoint(), "role", "add", "r").fails(1).err())
           .contains("etcdserver: rpc not supported for learner");
       assertThat(Shell.etcdctl(third.endpoint(), "endpoint", "status").succeeds().out())
           .contains(", false, true, ");

@@ -88,6 +88,22 @@ class SchemaTest {
                 Map.entry("etcdserverpb.LeaseStatus", "message"),
                 Map.entry("etcdserverpb.LeaseStatus.ID", "1 INT64"),
                 Map.entry("etcdserverpb.MemberListRequest.linearizable", "1 BOOL"),
+                Map.entry("etcdserverpb.DowngradeInfo", "message"),
+                Map.entry("etcdserverpb.DowngradeInfo.enabled", "1 BOOL"),
+                Map.entry("etcdserverpb.DowngradeInfo.targetVersion", "2 STRING"),
+                Map.entry("etcdserverpb.HashKVResponse.hash_revision", "4 INT64"),
+                Map.entry(
+                    "etcdserverpb.KV.RangeStream",
+                    "etcdserverpb.RangeRequest -> stream etcdserverpb.RangeStreamResponse"),
+                Map.entry("etcdserverpb.RangeStreamResponse", "message"),
+                Map.entry(
+                    "etcdserverpb.RangeStreamResponse.range_response",
+                    "1 etcdserverpb.RangeResponse"),
+                Map.entry("etcdserverpb.SnapshotResponse.version", "4 STRING"),
+                Map.entry("etcdserverpb.StatusResponse.storageVersion", "11 STRING"),
+                Map.entry("etcdserverpb.StatusResponse.dbSizeQuota", "12 INT64"),
+                Map.entry(
+                    "etcdserverpb.StatusResponse.downgradeInfo", "13 etcdserverpb.DowngradeInfo"),
                 Map.entry("etcdserverpb.WatchCreateRequest.fragment", "8 BOOL"),
                 Map.entry("etcdserverpb.WatchCreateRequest.watch_id", "7 INT64"),
                 Map.entry("etcdserverpb.WatchResponse.fragment", "7 BOOL")));

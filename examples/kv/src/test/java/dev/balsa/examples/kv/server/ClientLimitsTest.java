@@ -72,6 +72,7 @@ class ClientLimitsTest {
     channel =
         NettyChannelBuilder.forAddress("127.0.0.1", member.clientPort())
             .usePlaintext()
+            .flowControlWindow((int) MIB)
             .maxInboundMessageSize(Integer.MAX_VALUE)
             .build();
     kv = KVGrpc.newBlockingStub(channel);
@@ -289,5 +290,21 @@ class ClientLimitsTest {
         socket.close();
       }
     }
+  }
+
+  @Test
+  void aRangeAboveTheBudgetIsStreamedAtThePaceOfItsReader() throws Exception {
+    start(SMALL);
+    putMegabytes(16);
+    RangeRequest all = rangeRequest("k", "l").build();
+    assertThatThrownBy(() -> kv.range(all)).hasMessageContaining("response is too large");
+    var slow = kv.rangeStream(all);
+    assertThat(slow.next().getRangeResponse().getKvsCount()).isEqualTo(1);
+    assertThat(kv.rangeStream(all)).toIterable().hasSize(16);
+
+    // Only a stream whose rest has not been buffered notices the compaction.
+    long revision = kv.put(putRequest("a", "").build()).getHeader().getRevision();
+    kv.compact(CompactionRequest.newBuilder().setRevision(revision).build());
+    assertFails(KvError.COMPACTED, () -> slow.forEachRemaining(chunk -> {}));
   }
 }

@@ -143,7 +143,7 @@ class GatewayTest {
         .isEqualTo("{'succeeded':true,'responses':[{'response_put':{'header':{'revision':'3'}}}]}");
     assertThat(call("lease/grant", "{'ID':7,'TTL':'600'}")).isEqualTo("{'ID':'7','TTL':'600'}");
     assertThat(call("kv/lease/leases", "")).isEqualTo("{'leases':[{'ID':'7'}]}");
-    assertThat(call("maintenance/status", "{}")).contains("'version':'3.5.21','dbSize':'");
+    assertThat(call("maintenance/status", "{}")).contains("'version':'3.7.1','dbSize':'");
 
     assertError(http.post("/v3/kv/range", ""), 400, 3, "etcdserver: key is not provided");
     assertError(http.post("/v3/kv/lease/revoke", "{}"), 404, 5, "requested lease not found");
@@ -349,7 +349,7 @@ class GatewayTest {
     assertThat(metric("etcd_mvcc_range_total")).isEqualTo(3);
     assertThat(metric("etcd_mvcc_delete_total")).isEqualTo(1);
     assertThat(metric("etcd_mvcc_txn_total")).isEqualTo(2);
-    assertThat(metric(json("etcd_server_version{server_version='3.5.21'}"))).isEqualTo(1);
+    assertThat(metric(json("etcd_server_version{server_version='3.7.1'}"))).isEqualTo(1);
     String put = json("grpc_method='Put',grpc_service='etcdserverpb.KV',grpc_type='unary'}");
     assertThat(metric("grpc_server_handling_seconds_count{" + put)).isEqualTo(2);
     assertThat(metric(json("grpc_server_handled_total{grpc_code='NotFound',") + put)).isEqualTo(1);

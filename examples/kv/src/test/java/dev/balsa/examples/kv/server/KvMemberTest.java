@@ -235,7 +235,8 @@ class KvMemberTest {
         .startsWith("HTTP/1.1 200 OK")
         .contains("content-type: application/json")
         .endsWith("{\"health\":\"true\",\"reason\":\"\"}");
-    assertThat(get("/version")).endsWith("{\"etcdserver\":\"3.5.21\",\"etcdcluster\":\"3.5.0\"}");
+    assertThat(get("/version"))
+        .endsWith("{\"etcdserver\":\"3.7.1\",\"etcdcluster\":\"3.7.0\",\"storage\":\"3.7.0\"}");
     assertThat(get("/livez")).startsWith("HTTP/1.1 200 OK").endsWith("ok\n");
     assertThat(get("/readyz")).startsWith("HTTP/1.1 200 OK").endsWith("ok\n");
     assertThat(get("/nothing")).startsWith("HTTP/1.1 404");

@@ -246,7 +246,7 @@ class ClientPortTlsTest {
       socket.startHandshake();
     }
 
-    assertThat(status("kv_1.localhost", pem)).isEqualTo("3.5.21");
+    assertThat(status("kv_1.localhost", pem)).isEqualTo("3.7.1");
     assertThatThrownBy(() -> status("kv_2.localhost", pem))
         .hasStackTraceContaining("no subject alternative name matches kv_2.localhost");
     assertThatThrownBy(() -> status("kv_1.localhost", null)).hasStackTraceContaining("PKIX");

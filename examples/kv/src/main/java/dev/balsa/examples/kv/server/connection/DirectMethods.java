@@ -41,20 +41,24 @@ public final class DirectMethods {
     AsciiString.of("token"),
     AsciiString.of("authorization"),
     AsciiString.of("hasleader"),
+    AsciiString.of("client-api-version"),
     AsciiString.of("balsa-passed-on")
   };
 
   private final Map<AsciiString, Method> byPath = new HashMap<>();
 
   /**
-   * Takes the methods of a service.
+   * Takes the unary methods of a service.
    *
-   * @param service as {@link AdmissionHandler#guard} returns it; every method is unary
+   * @param service as {@link AdmissionHandler#guard} returns it
    * @param tracer measures the calls
    */
   @SuppressWarnings("unchecked") // A guarded method takes its requests unparsed.
   public DirectMethods(ServerServiceDefinition service, ServerStreamTracer.Factory tracer) {
     for (ServerMethodDefinition<?, ?> method : service.getMethods()) {
+      if (method.getMethodDescriptor().getType() != MethodDescriptor.MethodType.UNARY) {
+        continue;
+      }
       byPath.put(
           AsciiString.of("/" + method.getMethodDescriptor().getFullMethodName()),
           new Method((ServerMethodDefinition<InputStream, Object>) method, tracer));

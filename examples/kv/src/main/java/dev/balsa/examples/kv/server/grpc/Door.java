@@ -8,7 +8,6 @@ import dev.balsa.examples.kv.machine.Result;
 import dev.balsa.examples.kv.proto.ClusterGrpc;
 import dev.balsa.examples.kv.proto.KVGrpc;
 import dev.balsa.examples.kv.proto.MaintenanceGrpc;
-import dev.balsa.examples.kv.proto.RangeRequest;
 import dev.balsa.examples.kv.server.request.Callers;
 import dev.balsa.examples.kv.server.request.LeaderWatch;
 import dev.balsa.examples.kv.server.request.Requests;
@@ -36,14 +35,6 @@ public final class Door implements ServerInterceptor {
   /** Set by clients that want to be told rather than wait when there is no leader. */
   private static final Metadata.Key<String> HAS_LEADER =
       Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
-
-  /** What a member that does not vote answers, apart from reads of its own state. */
-  private static final Set<String> FOR_LEARNERS =
-      Set.of(
-          MaintenanceGrpc.getStatusMethod().getFullMethodName(),
-          MaintenanceGrpc.getSnapshotMethod().getFullMethodName(),
-          HealthGrpc.getCheckMethod().getFullMethodName(),
-          HealthGrpc.getWatchMethod().getFullMethodName());
 
   /** What is answered without the store. */
   private static final Set<String> WITHOUT_STATE =
@@ -118,6 +109,7 @@ public final class Door implements ServerInterceptor {
     ServerCall<Q, A> served = isHeld ? heldUntilFresh(call) : call;
     return new MessageCheck<>(
         call,
+        headers.get(LearnerRules.CLIENT_VERSION),
         context,
         context == Context.current()
             ? next.startCall(served, headers)
@@ -163,21 +155,17 @@ public final class Door implements ServerInterceptor {
     return new ServerCall.Listener<>() {};
   }
 
-  private boolean isRefused(ServerCall<?, ?> call, Object message) {
-    boolean isOwnRead = message instanceof RangeRequest range && range.getSerializable();
-    return !isOwnRead
-        && !FOR_LEARNERS.contains(call.getMethodDescriptor().getFullMethodName())
-        && isLearner.getAsBoolean();
-  }
-
   private final class MessageCheck<Q> extends SimpleForwardingServerCallListener<Q> {
     private final ServerCall<Q, ?> call;
+    private final String clientVersion;
     private final Context context;
     private boolean isRefused;
 
-    MessageCheck(ServerCall<Q, ?> call, Context context, ServerCall.Listener<Q> next) {
+    MessageCheck(
+        ServerCall<Q, ?> call, String clientVersion, Context context, ServerCall.Listener<Q> next) {
       super(next);
       this.call = call;
+      this.clientVersion = clientVersion;
       this.context = context;
     }
 
@@ -193,8 +181,9 @@ public final class Door implements ServerInterceptor {
         refuse(tooLarge(bytes, limit));
       } else if (lacksStateFor(call)) {
         refuse((requests.isRepairing() ? KvError.REPAIRING : KvError.TIMED_OUT).status());
-      } else if (Door.this.isRefused(call, message)) {
-        refuse(KvError.NOT_FOR_LEARNERS.status());
+      } else if (isLearner.getAsBoolean()
+          && !LearnerRules.serves(call.getMethodDescriptor(), message, clientVersion)) {
+        refuse(LearnerRules.refusal(call.getMethodDescriptor(), clientVersion));
       } else {
         super.onMessage(message);
       }

@@ -21,6 +21,7 @@ import dev.balsa.examples.kv.proto.PutRequest;
 import dev.balsa.examples.kv.proto.PutResponse;
 import dev.balsa.examples.kv.proto.RangeRequest;
 import dev.balsa.examples.kv.proto.RangeResponse;
+import dev.balsa.examples.kv.proto.RangeStreamResponse;
 import dev.balsa.examples.kv.proto.TxnRequest;
 import dev.balsa.examples.kv.proto.TxnResponse;
 import dev.balsa.examples.kv.server.memory.CallBudget;
@@ -30,6 +31,7 @@ import dev.balsa.examples.kv.server.request.ServiceContext;
 import dev.balsa.examples.kv.settings.Limits;
 import dev.balsa.examples.kv.store.State;
 import io.grpc.Context;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.function.Function;
 
@@ -94,6 +96,11 @@ public final class KvService extends KVGrpc.KVImplBase {
           }
         };
     read.start(request.getSerializable());
+  }
+
+  @Override
+  public void rangeStream(RangeRequest request, StreamObserver<RangeStreamResponse> client) {
+    RangeStream.serve(context, request, (ServerCallStreamObserver<RangeStreamResponse>) client);
   }
 
   /**

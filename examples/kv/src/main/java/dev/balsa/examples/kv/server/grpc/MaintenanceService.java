@@ -14,6 +14,7 @@ import dev.balsa.examples.kv.proto.AlarmResponse;
 import dev.balsa.examples.kv.proto.AlarmType;
 import dev.balsa.examples.kv.proto.DefragmentRequest;
 import dev.balsa.examples.kv.proto.DefragmentResponse;
+import dev.balsa.examples.kv.proto.DowngradeInfo;
 import dev.balsa.examples.kv.proto.HashKVRequest;
 import dev.balsa.examples.kv.proto.HashKVResponse;
 import dev.balsa.examples.kv.proto.HashRequest;
@@ -38,7 +39,10 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
    * The version of etcd whose API this is, as told to clients: some use a feature only if the
    * server says it is new enough.
    */
-  public static final String API_VERSION = "3.5.21";
+  public static final String API_VERSION = "3.7.1";
+
+  /** The storage version that etcd reports beside that version. The files are not in its format. */
+  public static final String STORAGE_VERSION = "3.7.0";
 
   /** What an empty store counts as. Clients divide by the size, so it is never 0. */
   private static final long EMPTY_STORE_BYTES = 4_096;
@@ -61,6 +65,9 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         StatusResponse.newBuilder()
             .setHeader(context.header(state.revision()))
             .setVersion(API_VERSION)
+            .setStorageVersion(STORAGE_VERSION)
+            .setDowngradeInfo(DowngradeInfo.getDefaultInstance())
+            .setDbSizeQuota(context.quota().bytes())
             .setDbSize(dbSize(state))
             .setDbSizeInUse(dbSize(state))
             .setLeader(status.leader())
@@ -205,6 +212,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         HashKVResponse.newBuilder()
             .setHeader(context.header(state.revision()))
             .setHash(state.hash(revision))
+            .setHashRevision(revision)
             .setCompactRevision(compacted == 0 ? -1 : compacted)
             .build());
   }

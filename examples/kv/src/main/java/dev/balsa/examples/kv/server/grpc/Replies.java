@@ -16,15 +16,15 @@ final class Replies {
   private Replies() {}
 
   static RangeResponse range(Result.Range result, ResponseHeader header) {
-    RangeResponse.Builder reply =
-        RangeResponse.newBuilder()
-            .setHeader(header)
-            .setMore(result.more())
-            .setCount(result.count());
+    return keys(result).setHeader(header).setMore(result.more()).setCount(result.count()).build();
+  }
+
+  static RangeResponse.Builder keys(Result.Range result) {
+    RangeResponse.Builder reply = RangeResponse.newBuilder();
     for (KeyVersion version : result.kvs()) {
       reply.addKvs(KeyValues.of(version, !result.keysOnly()));
     }
-    return reply.build();
+    return reply;
   }
 
   static PutResponse put(Result.Put result, ResponseHeader header) {

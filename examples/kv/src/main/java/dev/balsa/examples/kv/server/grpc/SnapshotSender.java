@@ -125,6 +125,7 @@ final class SnapshotSender {
       left -= length;
       client.onNext(
           SnapshotResponse.newBuilder()
+              .setVersion(MaintenanceService.STORAGE_VERSION)
               .setRemainingBytes(left)
               .setBlob(ByteString.copyFrom(piece, 0, length))
               .build());

@@ -161,6 +161,7 @@ public final class HttpRoutes {
     JsonObject body = new JsonObject();
     body.addProperty("etcdserver", MaintenanceService.API_VERSION);
     body.addProperty("etcdcluster", MemberMetrics.CLUSTER_VERSION + ".0");
+    body.addProperty("storage", MaintenanceService.STORAGE_VERSION);
     exchange.respond(HttpResponseStatus.OK, Exchange.JSON, body.toString());
   }
 

@@ -39,7 +39,7 @@ final class MemberRules {
         requireStarted(view, view.votersToBe().count() + 1, started(view, view.votersToBe()));
       }
       if (limits.isStrictReconfig()) {
-        requireAllActive(view);
+        requireQuorumOfOneMore(view);
       }
       requireUnusedUrls(view, peerUrls, 0);
       Member member = PeerUrls.member(id, peerUrls);
@@ -57,7 +57,7 @@ final class MemberRules {
    * A voter counts from the moment it is added, and has never run then. Of two it would be half:
    * nothing could be written until it has started, not even that it was added. So to a single one
    * it comes as a learner, and the leader promotes it when it has caught up. The same goes while a
-   * voter is down, which only a member without the strict rules gets to.
+   * voter is down.
    */
   private static MembershipChange addVoter(ClusterView view, Member member) {
     if (view.voters().count() > 1 && view.votersToBe().allMatch(view::isActive)) {
@@ -138,9 +138,14 @@ final class MemberRules {
     }
   }
 
-  /** One more voter makes quorums larger, so it is not added while one is missing. */
-  private static void requireAllActive(ClusterView view) throws RequestException {
-    if (!view.votersToBe().allMatch(view::isActive)) {
+  /**
+   * The running voters must be a quorum of the larger cluster, because the new member may never
+   * start. As in etcd, a learner counts too, and a single member may always grow.
+   */
+  private static void requireQuorumOfOneMore(ClusterView view) throws RequestException {
+    long voters = view.votersToBe().count();
+    long active = view.votersToBe().filter(view::isActive).count();
+    if (voters > 1 && active < (voters + 1) / 2 + 1) {
       throw new RequestException(KvError.UNHEALTHY);
     }
   }

@@ -10,7 +10,6 @@ import dev.balsa.examples.kv.proto.CompactionRequest;
 import dev.balsa.examples.kv.proto.Compare;
 import dev.balsa.examples.kv.proto.DeleteRangeRequest;
 import dev.balsa.examples.kv.proto.Event;
-import dev.balsa.examples.kv.proto.KVGrpc;
 import dev.balsa.examples.kv.proto.KeyValue;
 import dev.balsa.examples.kv.proto.LeaseGrantRequest;
 import dev.balsa.examples.kv.proto.PutRequest;
@@ -23,10 +22,7 @@ import dev.balsa.examples.kv.proto.TxnResponse;
 import dev.balsa.examples.kv.proto.WatchCreateRequest;
 import dev.balsa.examples.kv.proto.WatchResponse;
 import dev.balsa.examples.kv.server.ServiceFixture;
-import io.grpc.CallOptions;
-import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.grpc.stub.ClientCalls;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -336,29 +332,16 @@ class KubernetesTest {
   /** It reads from its caches only if the server is new enough to tell progress truthfully. */
   @Test
   void theVersionSaysThatProgressCanBeBelieved() {
-    String[] version =
-        fixture.maintenance.status(StatusRequest.getDefaultInstance()).getVersion().split("\\.");
-    assertThat(version[0] + "." + version[1]).isEqualTo("3.5");
-    assertThat(Integer.parseInt(version[2])).isGreaterThanOrEqualTo(13);
+    assertThat(fixture.maintenance.status(StatusRequest.getDefaultInstance()).getVersion())
+        .isEqualTo("3.7.1");
   }
 
-  /** Newer ones try to have lists streamed, and do without when they hear this. */
+  /** Newer ones have their lists streamed. */
   @Test
-  void whatIsNotThereIsSaidToBeNotThere() {
-    MethodDescriptor<RangeRequest, RangeResponse> stream =
-        KVGrpc.getRangeMethod().toBuilder()
-            .setFullMethodName("etcdserverpb.KV/RangeStream")
-            .setType(MethodDescriptor.MethodType.SERVER_STREAMING)
-            .build();
-    assertFails(
-        Status.Code.UNIMPLEMENTED,
-        "Method not found: etcdserverpb.KV/RangeStream",
-        () ->
-            ClientCalls.blockingServerStreamingCall(
-                    fixture.kv.getChannel(),
-                    stream,
-                    CallOptions.DEFAULT,
-                    RangeRequest.newBuilder().setKey(bytes("/registry/health")).build())
-                .next());
+  void aListCanBeStreamed() {
+    fixture.put(PODS + "a", "1");
+    RangeRequest list = ServiceFixture.rangeRequest(PODS, PODS_END).build();
+    assertThat(fixture.kv.rangeStream(list).next().getRangeResponse())
+        .isEqualTo(fixture.kv.range(list));
   }
 }

@@ -169,6 +169,20 @@ class ClusterServiceTest {
     assertThat(add(false, "http://b:1").getMembersList()).hasSize(3);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aMemberIsAddedIfTheRunningVotersAreAQuorumOfOneMore(boolean isLearner) {
+    addRunning("http://a:1");
+    long down = addRunning("http://b:1");
+    fixture.replica.active.remove(down);
+    assertFails(KvError.UNHEALTHY, () -> add(isLearner, "http://d:1"));
+    fixture.replica.active.add(down);
+    addRunning("http://c:1");
+    fixture.replica.active.remove(down);
+    assertThat(add(isLearner, "http://d:1").getMember().getIsLearner()).isEqualTo(isLearner);
+    assertThat(list()).hasSize(5);
+  }
+
   /** Half of two could not even be removed again, and a new member has never run. */
   @Test
   void aSingleMemberGoesOnAloneUntilTheSecondHasCaughtUp() {

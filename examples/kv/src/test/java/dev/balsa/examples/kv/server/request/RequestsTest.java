@@ -225,7 +225,7 @@ class RequestsTest {
     var healthy = fixture.maintenance.status(request);
     assertThat(healthy.getLeader()).isEqualTo(LocalReplica.MEMBER);
     assertThat(healthy.getErrorsList()).isEmpty();
-    assertThat(healthy.getVersion()).isEqualTo("3.5.21");
+    assertThat(healthy.getVersion()).isEqualTo("3.7.1");
     assertThat(healthy.getRaftTerm()).isEqualTo(LocalReplica.TERM);
     fixture.replica.refusal = Reason.NO_LEADER;
     assertThat(fixture.maintenance.status(request).getErrorsList())
