@@ -16,7 +16,9 @@ import dev.balsa.raft.netty.tls.Certificates;
 import dev.balsa.server.host.PortSecurity;
 import dev.balsa.server.host.PortTls;
 import dev.balsa.server.settings.Setting;
+import dev.balsa.server.settings.SettingException;
 import dev.balsa.server.settings.Settings;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -66,7 +68,11 @@ final class PemTls implements PortTls {
             .identity(file(settings, cert), file(settings, key))
             .authorities(file(settings, ca))
             .revocations(settings.has(crl) ? file(settings, crl) : null);
-    return new PortSecurity(new PemTls(naming(all, files::build)), ca.property(), all);
+    try {
+      return new PortSecurity(new PemTls(files.build()), ca.property(), all);
+    } catch (IOException e) {
+      throw new SettingException(all, Objects.toString(e.getMessage(), e.toString()));
+    }
   }
 
   private static Path file(Settings settings, Setting setting) {
