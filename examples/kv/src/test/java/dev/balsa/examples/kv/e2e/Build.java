@@ -121,27 +121,23 @@ enum Build {
 
   /** The command that runs a class of these tests on this build's libraries. */
   String[] program(Class<?> main, String... arguments) {
-    String tests = Project.root().resolve("examples/kv/target/test-classes").toString();
-    return java(tests + File.pathSeparator + jars("examples/kv"), main.getName(), arguments);
+    return ProgramJvm.command(
+        jars("examples/kv"), List.of(testClasses()), main.getName(), arguments);
+  }
+
+  static Path testClasses() {
+    return Project.root().resolve("examples/kv/target/test-classes");
   }
 
   /** The command that starts a member of this build's ledger. */
   String[] ledger(String... arguments) {
-    return java(jars("examples/ledger"), "dev.balsa.examples.ledger.LedgerMember", arguments);
+    return ProgramJvm.command(
+        jars("examples/ledger"), List.of(), "dev.balsa.examples.ledger.LedgerMember", arguments);
   }
 
   private String jars(String module) {
     Path target = root().resolve(module).resolve("target");
     return target + "/main/*" + File.pathSeparator + target + "/lib/*";
-  }
-
-  static String[] java(String classPath, String main, String... arguments) {
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"));
-    command.addAll(List.of("--enable-native-access=ALL-UNNAMED", "-cp", classPath, main));
-    command.addAll(List.of(arguments));
-    return command.toArray(String[]::new);
   }
 
   /** The jar of a module of {@code examples/integrations}, then those that its tests need. */
@@ -166,10 +162,15 @@ enum Build {
 
   /** The jars of the libraries, the simulator and the checker, and of their dependencies. */
   List<Path> libraries() throws IOException {
+    return jarsOf("maelstrom/simulator");
+  }
+
+  /** The jar of a module that has a script, and those of its dependencies. */
+  List<Path> jarsOf(String module) throws IOException {
     List<Path> jars = new ArrayList<>();
     for (String name : List.of("main", "lib")) {
       try (Stream<Path> files =
-          Files.list(root().resolve("maelstrom/simulator/target").resolve(name))) {
+          Files.list(root().resolve(module).resolve("target").resolve(name))) {
         files.filter(file -> file.toString().endsWith(".jar")).sorted().forEach(jars::add);
       }
     }

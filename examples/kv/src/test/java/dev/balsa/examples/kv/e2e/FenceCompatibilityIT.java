@@ -54,8 +54,7 @@ class FenceCompatibilityIT {
     leftOut.stop();
     forced.stop();
 
-    Shell.run(reader.program(ServiceProgram.class, "force", forced.directory().toString()))
-        .succeeds();
+    LoadedBuild.run(reader, ServiceProgram.class, "force", forced.directory().toString());
     forced.start(reader);
     leftOut.start(writer);
     await("a fence on " + leftOut, () -> leftOut.call("conflict 1").contains(FENCED));

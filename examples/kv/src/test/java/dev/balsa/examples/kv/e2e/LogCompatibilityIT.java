@@ -180,6 +180,6 @@ class LogCompatibilityIT {
   }
 
   private static List<String> run(Build build, Class<?> program, String... arguments) {
-    return Shell.run(build.program(program, arguments)).succeeds().out().lines().toList();
+    return LoadedBuild.run(build, program, arguments).lines().toList();
   }
 }

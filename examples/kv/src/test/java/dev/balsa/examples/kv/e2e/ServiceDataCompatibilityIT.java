@@ -82,6 +82,6 @@ class ServiceDataCompatibilityIT {
   }
 
   private static String run(Build build, String... arguments) {
-    return Shell.run(build.program(ServiceProgram.class, arguments)).succeeds().text();
+    return LoadedBuild.run(build, ServiceProgram.class, arguments).stripTrailing();
   }
 }

@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
@@ -32,6 +33,10 @@ final class ShardService implements AutoCloseable {
 
   static final List<Long> GROUPS =
       Stream.concat(SHARDS.stream(), Stream.of(Shards.CATALOG_GROUP)).toList();
+
+  /** Large jars that only the integrations' own tests need, and that every start would open. */
+  private static final Pattern UNUSED_JARS =
+      Pattern.compile("assertj|byte-buddy|hibernate|jdbi|jooq|jqwik|junit|mybatis|spring");
 
   final List<ServiceMember> hosts;
   private final ServiceMember client;
@@ -62,6 +67,7 @@ final class ShardService implements AutoCloseable {
           build,
           jars.stream()
               .distinct()
+              .filter(jar -> !UNUSED_JARS.matcher(jar.getFileName().toString()).lookingAt())
               .map(Path::toString)
               .collect(Collectors.joining(File.pathSeparator)));
     }
@@ -96,8 +102,9 @@ final class ShardService implements AutoCloseable {
   }
 
   private String[] command(Build build, String main, Stream<String> arguments) {
-    return Build.java(
-        classes + File.pathSeparator + classPaths.get(build),
+    return ProgramJvm.command(
+        classPaths.get(build),
+        List.of(classes),
         "consumer." + main,
         arguments.toArray(String[]::new));
   }

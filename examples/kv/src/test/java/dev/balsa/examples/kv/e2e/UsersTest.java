@@ -40,7 +40,8 @@ class UsersTest {
   @BeforeAll
   static void start() {
     Shell.require("etcdctl", "etcd-client");
-    cluster = Cluster.start("accounts", 3);
+    // Each etcdctl command logs in, and the default cost is 64 times as high.
+    cluster = Cluster.start("accounts", 3, Cluster.program(), List.of("--bcrypt-cost=4"));
   }
 
   @AfterAll
