@@ -76,6 +76,8 @@
 
     <!-- The published modules set this to false, and are listed in the BOM. -->
     <release.skip>true</release.skip>
+    <maven.javadoc.skip>${release.skip}</maven.javadoc.skip>
+    <maven.source.skip>${release.skip}</maven.source.skip>
 
     <!-- What the code needs -->
     <slf4j.version>2.0.17</slf4j.version>
