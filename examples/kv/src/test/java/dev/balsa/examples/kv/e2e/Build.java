@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -86,13 +87,23 @@ enum Build {
    * are slow, so all but the oldest and newest release need {@code .ci/compatibility --extended}.
    */
   static Stream<Build> upgradeSources(Build... older) {
-    List<Build> all = releases().toList();
-    Build oldest = all.get(0);
-    Build newest = all.get(all.size() - 1);
-    boolean isExtended = Boolean.getBoolean("balsa.extended");
-    return Stream.concat(Stream.of(older), Stream.of(newest))
+    return Stream.concat(Stream.of(older), Stream.of(newestRelease()))
         .distinct()
-        .filter(release -> isExtended || release == oldest || release == newest);
+        .filter(Build::isCheckedInFull);
+  }
+
+  private static Build newestRelease() {
+    return Collections.max(releases().toList());
+  }
+
+  /**
+   * Whether this run includes the rolling upgrades from this release, and the rollbacks of running
+   * members to it. The working tree opens the data of every release in every run.
+   */
+  boolean isCheckedInFull() {
+    return Boolean.getBoolean("balsa.extended")
+        || this == RELEASE_8B1A292
+        || this == newestRelease();
   }
 
   /** The highest level that this build supports, which a cluster that it founds reaches. */

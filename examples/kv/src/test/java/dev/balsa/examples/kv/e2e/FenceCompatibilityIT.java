@@ -30,12 +30,11 @@ class FenceCompatibilityIT {
   }
 
   static Stream<Arguments> builds() {
-    return Build.releasesSinceLevel4()
-        .flatMap(
-            release ->
-                Stream.of(
-                    Arguments.of(release, release, Build.CURRENT),
-                    Arguments.of(release, Build.CURRENT, release)));
+    return Stream.concat(
+        Build.releasesSinceLevel4().map(release -> Arguments.of(release, release, Build.CURRENT)),
+        Build.releasesSinceLevel4()
+            .filter(Build::isCheckedInFull)
+            .map(release -> Arguments.of(release, Build.CURRENT, release)));
   }
 
   @ParameterizedTest

@@ -32,10 +32,12 @@ class KvDataCompatibilityIT {
       assertThat(upgraded).filteredOn(line -> line.startsWith("lease")).hasSize(2);
       assertThat(upgraded).filteredOn(line -> line.startsWith("user")).hasSize(3);
 
-      fill(cluster, "current");
-      List<String> rolledBack = reopenWith(release, cluster);
-      assertThat(rolledBack).filteredOn(line -> line.startsWith("lease")).hasSize(4);
-      assertThat(rolledBack).filteredOn(line -> line.startsWith("revision")).hasSize(29);
+      if (release.isCheckedInFull()) {
+        fill(cluster, "current");
+        List<String> rolledBack = reopenWith(release, cluster);
+        assertThat(rolledBack).filteredOn(line -> line.startsWith("lease")).hasSize(4);
+        assertThat(rolledBack).filteredOn(line -> line.startsWith("revision")).hasSize(29);
+      }
     }
   }
 

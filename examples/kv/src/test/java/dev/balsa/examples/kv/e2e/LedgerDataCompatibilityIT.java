@@ -67,9 +67,11 @@ class LedgerDataCompatibilityIT {
     verify(1, "[1,3]");
     fillAndDelete(3);
 
-    start(release);
-    verify(2, "[1]");
-    assertThat(send("PUT", "/shards/3")).startsWith("410 ");
+    if (release.isCheckedInFull()) {
+      start(release);
+      verify(2, "[1]");
+      assertThat(send("PUT", "/shards/3")).startsWith("410 ");
+    }
   }
 
   /** Kills the member if it runs. */

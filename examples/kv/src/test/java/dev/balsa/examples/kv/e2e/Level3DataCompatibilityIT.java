@@ -74,7 +74,9 @@ class Level3DataCompatibilityIT {
     order(first, "catalog-voters 1");
 
     fillAndReopen(new Round(1, release, Build.CURRENT), release.featureLevel());
-    fillAndReopen(new Round(2, Build.CURRENT, release), release.featureLevel());
+    if (release.isCheckedInFull()) {
+      fillAndReopen(new Round(2, Build.CURRENT, release), release.featureLevel());
+    }
   }
 
   private void fillAndReopen(Round round, int level) throws IOException {

@@ -69,6 +69,14 @@ class Level4DataCompatibilityIT {
     fill(3);
     reopen(Build.CURRENT, 4, level);
     fill(4);
+    if (release.isCheckedInFull()) {
+      rollBackAndUpgradeOneByOne(release);
+    }
+    raiseFeatureLevel();
+  }
+
+  private void rollBackAndUpgradeOneByOne(Build release) throws Exception {
+    int level = release.featureLevel();
     reopen(release, 5, level);
 
     second.stop();
@@ -78,6 +86,9 @@ class Level4DataCompatibilityIT {
 
     first.stop();
     start(first, Build.CURRENT, 5);
+  }
+
+  private void raiseFeatureLevel() {
     await(
         "a raise by the catalog's leader",
         () -> service.hosts.stream().anyMatch(host -> "ok".equals(host.attempt("raise-level"))));

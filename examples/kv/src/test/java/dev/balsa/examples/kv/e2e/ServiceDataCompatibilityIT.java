@@ -51,8 +51,10 @@ class ServiceDataCompatibilityIT {
     reopen(release, Build.CURRENT, "[1, 2, 6]");
     assertThat(durable.featureLevel(member)).isEqualTo(release.featureLevel());
 
-    fillAndDelete(6);
-    reopen(Build.CURRENT, release, "[1, 2]");
+    if (release.isCheckedInFull()) {
+      fillAndDelete(6);
+      reopen(Build.CURRENT, release, "[1, 2]");
+    }
   }
 
   /** Stores every kind of entry twice: in a snapshot or database, and in the log after it. */
