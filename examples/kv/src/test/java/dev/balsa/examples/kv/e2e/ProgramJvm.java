@@ -25,7 +25,7 @@ import java.util.UUID;
  */
 final class ProgramJvm {
   /** An archive costs about as much as it saves in this many starts. */
-  private static final int STARTS_WITHOUT_ARCHIVE = 4;
+  private static final int STARTS_WITHOUT_ARCHIVE = 6;
 
   private static final String JAVA =
       Path.of(System.getProperty("java.home"), "bin", "java").toString();
