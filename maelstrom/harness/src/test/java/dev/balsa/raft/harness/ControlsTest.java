@@ -36,7 +36,7 @@ class ControlsTest {
   /** What brings each mistake to light. */
   private static final Map<String, String> FAULTS =
       Map.of(
-          "stale-reads", "--nemesis partition-leader --latency 5",
+          "stale-reads", "--nemesis partition-leader --key-count 10 --latency 5",
           "minority-quorum", "--nemesis partition --nemesis-interval 5 --latency 5",
           "early-acknowledgement", "--nemesis power-cut --nemesis-interval 2 --latency 5",
           // Two have to campaign in one term, so that news of the other comes too late.
