@@ -336,7 +336,7 @@ class SettingSourcesTest {
   void gatesFollowTheirStages() {
     assertThat(parse().options().gates())
         .noneMatch(gate -> gate.stage() == FeatureGate.Stage.ALPHA)
-        .hasSize(3);
+        .hasSize(4);
     MemberConfig config =
         parse(
             "--feature-gates=InitialCorruptCheck=false, LeaseCheckpoint=false",
