@@ -122,6 +122,37 @@ class CallScanTest {
             "Coupon.isValid calls Instant.now");
   }
 
+  static class Constants extends Desk {
+    static final Random OF_CLIENTS = new Random();
+    static final long STARTED = System.nanoTime();
+    static final long DERIVED = STARTED + 1;
+    static final List<Double> WEIGHTS = new ArrayList<>();
+
+    static {
+      WEIGHTS.add(Math.random());
+    }
+
+    static final List<String> NAMES = List.of();
+    static final UUID PROCESS = UUID.randomUUID();
+  }
+
+  static class Reading extends Constants {
+    static final UUID OWN = UUID.randomUUID();
+
+    @Override
+    long nextNumber() {
+      return DERIVED + WEIGHTS.size();
+    }
+  }
+
+  @Test
+  void followsOnlyTheStaticFieldsThatAreReadAlsoInheritedOnes() {
+    assertThat(scan(new Reading()))
+        .containsExactlyInAnyOrder(
+            "the initializer of Constants calls System.nanoTime",
+            "the initializer of Constants calls Math.random");
+  }
+
   interface Numbers {
     long next();
   }

@@ -11,6 +11,7 @@ final class Bytecode {
   static final int LDC = 0x12;
   static final int LDC_W = 0x13;
   static final int GETSTATIC = 0xb2;
+  static final int PUTSTATIC = 0xb3;
   static final int INVOKEVIRTUAL = 0xb6;
   static final int INVOKESPECIAL = 0xb7;
   static final int INVOKESTATIC = 0xb8;

@@ -110,13 +110,25 @@ public final class CallScan {
     if (owner == null || owner == Object.class) {
       return;
     }
-    if (target.isVirtual()) {
+    if (target.name().equals(ClassFile.READ)) {
+      followField(owner, target.descriptor());
+    } else if (target.isVirtual()) {
       dispatch(owner, target.signature());
     } else {
       if (target.name().equals("<init>")) {
         instantiate(owner);
       }
       reach(owner, target.signature());
+    }
+  }
+
+  private void followField(Class<?> owner, String field) {
+    for (Class<?> type : supertypes(owner)) {
+      Method initializer = methods(type).get(StaticInitializer.SIGNATURE);
+      if (initializer != null && reached.add(new Site(type, field))) {
+        StaticInitializer.callsFor(initializer, field)
+            .forEach(call -> follow(type, initializer, call));
+      }
     }
   }
 

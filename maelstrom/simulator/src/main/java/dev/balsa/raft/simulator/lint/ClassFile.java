@@ -19,8 +19,8 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class ClassFile {
   /**
-   * A call, or the target of a lambda or method reference. The use of a static field counts as a
-   * call of its class's initializer.
+   * A call, or the target of a lambda or method reference. An access to a static field has the name
+   * {@link #READ} or {@link #WRITE}, and the field's name in place of a descriptor.
    *
    * @param owner a class's binary name
    * @param lambdaType the functional interface; empty for a direct call
@@ -36,9 +36,12 @@ final class ClassFile {
   record Call(Target target, int line, String lastString) {}
 
   /** A method that has code, with the string constants that it loads. */
-  record Method(String name, List<Call> calls, List<String> strings) {}
+  record Method(String name, List<Call> calls, List<String> strings, boolean hasLocals) {}
 
   private record Constant(int tag, int first, int second, String text) {}
+
+  static final String READ = "<read>";
+  static final String WRITE = "<write>";
 
   private static final int UTF8 = 1;
   private static final int LONG = 5;
@@ -145,11 +148,12 @@ final class ClassFile {
   }
 
   private Method readCode(String name, DataInputStream in) throws IOException {
-    in.skipNBytes(4); // stack size and locals
+    in.skipNBytes(2); // stack size
+    boolean hasLocals = in.readUnsignedShort() > 0;
     ByteBuffer code = ByteBuffer.wrap(in.readNBytes(in.readInt()));
     in.skipNBytes(8L * in.readUnsignedShort()); // exception handlers
     Map<Integer, Integer> lines = readLines(table(readAttributes(in), "LineNumberTable"));
-    Method method = new Method(name, new ArrayList<>(), new ArrayList<>());
+    Method method = new Method(name, new ArrayList<>(), new ArrayList<>(), hasLocals);
     String lastString = "";
     int line = 0;
     for (int at = 0; at < code.limit(); at += Bytecode.length(code, at)) {
@@ -181,12 +185,17 @@ final class ClassFile {
 
   private List<Target> targets(int opcode, Constant operand) {
     return switch (opcode) {
-      case Bytecode.GETSTATIC -> List.of(new Target(owner(operand), "<clinit>", "()V", false, ""));
+      case Bytecode.GETSTATIC -> List.of(access(READ, operand));
+      case Bytecode.PUTSTATIC -> List.of(access(WRITE, operand));
       case Bytecode.INVOKESPECIAL, Bytecode.INVOKESTATIC -> List.of(target(operand, false, ""));
       case Bytecode.INVOKEVIRTUAL, Bytecode.INVOKEINTERFACE -> List.of(target(operand, true, ""));
       case Bytecode.INVOKEDYNAMIC -> lambdaTargets(operand);
       default -> List.of();
     };
+  }
+
+  private Target access(String kind, Constant field) {
+    return new Target(owner(field), kind, text(pool[field.second].first), false, "");
   }
 
   private List<Target> lambdaTargets(Constant site) {
