@@ -11,6 +11,8 @@ import dev.balsa.raft.simulator.TypedSimulation;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -60,11 +62,29 @@ class ShrinkingTest {
   }
 
   @Test
-  void testWhoseSeedsPassGetsTheFailureAsAWarning() {
-    assertThat(of(Late::new).check().warnings())
+  void exceptionFailsBeforeAnySeedAlsoWithoutTheSwitch() {
+    StringBuilder trace = new StringBuilder();
+
+    assertThat(failureOf(of(Late::new).trace(trace::append)))
+        .contains("after 3 steps", "NullPointerException");
+    assertThat(trace).isEmpty();
+  }
+
+  @Test
+  void testWhoseSeedsPassGetsAnotherFindingAsAWarning() {
+    class Counting extends Desk.Expiring {
+      @Override
+      public void onTime(Instant now) {
+        tickets += Duration.between(nextDeadline().orElseThrow(), now).toHours();
+        super.onTime(now);
+      }
+    }
+    var simulation = of(Counting::new).query(desk -> Objects.checkIndex(desk.tickets, 1));
+
+    assertThat(simulation.check().warnings())
         .singleElement()
         .asString()
-        .contains("after 3 steps", "NullPointerException");
+        .contains("after 2 steps", "query 1 throws");
   }
 
   @Test
@@ -115,14 +135,38 @@ class ShrinkingTest {
 
   @Test
   @Tag("slow")
+  void twinFindsAFieldThatOnlyALateRunSets() {
+    class Remembering extends Desk {
+      private long bonus;
+
+      @Override
+      protected Ticket apply(Command command, long index) {
+        bonus += command instanceof Join ? 1 : 0;
+        return new Ticket(bonus);
+      }
+    }
+    AtomicInteger drawn = new AtomicInteger();
+    var simulation =
+        Simulation.of(
+            Remembering::new,
+            Desk.COMMANDS,
+            chance -> drawn.incrementAndGet() == 2_020 ? new Desk.Join("vip") : new Desk.Serve());
+
+    assertThat(failureOf(simulation.seeds(1).failOnWarnings()))
+        .contains("after 1 step:", "Join[name=vip]", "bonus");
+  }
+
+  @Test
+  @Tag("slow")
   void logOfAFailedSeedShrinks() {
+    AtomicBoolean hasSeedBegun = new AtomicBoolean(); // hides the mistake from the search
     class Full extends Desk.Expiring {
       @Override
       long nextNumber() {
-        return super.nextNumber() + 1 / (3 - waiting.size());
+        return super.nextNumber() + (hasSeedBegun.get() ? 1 / (3 - waiting.size()) : 0);
       }
     }
-    assertThat(failureOf(of(Full::new)))
+    assertThat(failureOf(of(Full::new).trace(line -> hasSeedBegun.set(true))))
         .startsWith("seed 1: the machine fails without any fault, after 4 steps:")
         .contains("ArithmeticException", "replay with -Dseed=1");
   }

@@ -119,7 +119,9 @@ class TypedSimulationTest {
         return shared.incrementAndGet();
       }
     }
-    fails(briefly(of(Sharing::new)), "Ticket[number=1,", "Ticket[number=2,", "static fields");
+    var simulation = briefly(of(Sharing::new));
+    assertThat(simulation.run(1).violation()).contains("Ticket[number=1,", "Ticket[number=2,");
+    fails(simulation, "static fields");
   }
 
   @Test

@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  * local clock or a field that a restore forgets. A wrong business rule needs an {@link #invariant},
  * or a {@link Service} with a model.
  *
- * <p>{@link #check} also searches short runs of commands and waits on the machine alone. A failure
+ * <p>{@link #check} first searches short runs of commands and waits on the machine alone. A failure
  * is shrunk to few commands, or to few faults if it needs any.
  *
  * <p>Replicas are also compared by {@code state()}, or by the {@code describeState()} of a machine
@@ -205,8 +205,8 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
    *   <li>The machine's code reads a clock, random numbers, or the default locale or time zone.
    *   <li>A command changes the state, and is then rejected.
    *   <li>A type of command is always rejected, or no command changes the state.
-   *   <li>All seeds pass, but the search on the machine alone fails. With an {@link #invariant},
-   *       that is always a failure.
+   *   <li>All seeds pass, but the search on the machine alone fails. If the machine throws, or with
+   *       an {@link #invariant}, that is always a failure.
    * </ul>
    */
   public TypedSimulation<C, R, M> failOnWarnings() {
@@ -348,32 +348,40 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
             codec,
             random -> generator.apply(new Chance(random)),
             older == null ? 0 : older.version());
-    SimulationReport report;
-    if (warnings.areFatal() || !invariants.isEmpty()) {
-      Counterexample found = search.run(settings.firstSeed());
-      if (found != null) {
-        throw SimulationFailure.ofSearch(settings.firstSeed(), found);
-      }
-      report = checkSeeds(outcomes);
+    Warning finding = runSearch(search);
+    SimulationReport report = checkSeeds(outcomes);
+    if (finding == null) {
+      outcomes.warnOfRejectedTypes(search.outcomes(), warnings);
     } else {
-      // A test for an earlier release must keep its verdict, even if its generator has a state.
-      report = checkSeeds(outcomes);
-      searchAndWarn(search);
+      warnings.add(finding);
     }
-    outcomes.warnOfRejectedTypes(search.outcomes(), warnings);
     return report;
   }
 
-  private void searchAndWarn(Search<C, R, M> search) {
+  /**
+   * An exception from the machine always fails the test, because it would halt a real group. Any
+   * other finding is returned as a warning if the test may have been written for an earlier
+   * release.
+   */
+  private @Nullable Warning runSearch(Search<C, R, M> search) {
+    boolean isStrict = warnings.areFatal() || !invariants.isEmpty();
     String name = "the search without faults fails";
+    Counterexample found;
     try {
-      Counterexample found = search.run(settings.firstSeed());
-      if (found != null) {
-        warnings.add(new Warning(name, found.summary()));
-      }
+      found = search.run(settings.firstSeed());
     } catch (RuntimeException | AssertionError e) {
-      warnings.add(new Warning(name, Verdict.summary(Verdict.describe(e))));
+      if (isStrict) {
+        throw e;
+      }
+      return new Warning(name, Verdict.summary(Verdict.describe(e)));
     }
+    if (found == null) {
+      return null;
+    }
+    if (isStrict || found.hasThrown()) {
+      throw SimulationFailure.ofSearch(settings.firstSeed(), found);
+    }
+    return new Warning(name, found.summary());
   }
 
   /** Without a cluster a query has no answer to compare with, but it must not throw. */

@@ -11,9 +11,11 @@ import org.jspecify.annotations.NullMarked;
  *
  * @param detail the failure of the last step, with its whole stack trace
  * @param states the state before and after that step; empty if it is unknown
+ * @param hasThrown whether the machine has thrown in that step, rather than failed a check
  */
 @NullMarked
-public record Counterexample(Property property, List<String> steps, String detail, String states) {
+public record Counterexample(
+    Property property, List<String> steps, String detail, String states, boolean hasThrown) {
   private static final int SHOWN_STEPS = 40;
 
   /** For a test's message. */

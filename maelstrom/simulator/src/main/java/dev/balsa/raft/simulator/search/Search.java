@@ -6,6 +6,7 @@ import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.simulator.lint.Warning;
 import dev.balsa.raft.simulator.service.Outcome;
+import dev.balsa.raft.simulator.service.Twin;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.spi.MachineControl;
 import java.time.Duration;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class Search<C, R, M extends TypedMachine<C, R>> {
   private static final int RUNS = 200;
   private static final int RUNS_WITH_TWIN = 5;
+  private static final int MAX_REPEATS_WITH_TWIN = 5;
   private static final int RUNS_WITH_DATABASE = 8;
   private static final int STEPS = 100;
   private static final long START_MILLIS = Instant.parse("2030-01-01T00:00:00Z").toEpochMilli();
@@ -38,6 +40,7 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
   private final int olderVersion;
   private final OutcomeCounts outcomes = new OutcomeCounts();
   private boolean isStateConstant = true;
+  private int repeats;
 
   /** {@code olderVersion} is that of the previous release, or 0 if groups start on this one. */
   public Search(
@@ -56,11 +59,17 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
     int runs = RUNS;
     for (int run = 0; run < runs; run++) {
       Replay<R, M> replay = new Replay<>(spec, run < RUNS_WITH_TWIN);
+      boolean needsTwin;
       try (replay) {
         play(replay, SeededRandom.ofSeed(seed).fork("search", run));
+        needsTwin = run >= RUNS_WITH_TWIN && isWorthRepeating(replay);
       }
       if (replay.failure != null) {
         return new Shrinker<>(spec, replay).shrink();
+      }
+      Counterexample found = needsTwin ? repeatWithTwin(replay) : null;
+      if (found != null) {
+        return found;
       }
       runs = replay.isOnHeap() ? RUNS : RUNS_WITH_DATABASE;
     }
@@ -72,6 +81,19 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
                   "So the simulation tests little. Generate commands that the machine accepts."));
     }
     return null;
+  }
+
+  /** The twin is too slow for every run, but one restore shows a field that only rare runs set. */
+  private boolean isWorthRepeating(Replay<R, M> replay) {
+    return replay.failure == null
+        && replay.isOnHeap()
+        && repeats < MAX_REPEATS_WITH_TWIN
+        && !Twin.restoresAlike(replay.machine, spec.machines().get());
+  }
+
+  private @Nullable Counterexample repeatWithTwin(Replay<R, M> replay) {
+    repeats++;
+    return Shrinker.ofLog(spec, replay.steps.stream().map(Replay.Step::entry).toList());
   }
 
   public OutcomeCounts outcomes() {

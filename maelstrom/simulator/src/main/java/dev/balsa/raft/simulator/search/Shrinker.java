@@ -123,7 +123,8 @@ public final class Shrinker<R, M extends TypedMachine<?, R>> {
           StepText.steps(shown),
           // After many throws, the JVM omits the stack trace, which the first failure still has.
           last.detail().contains(Verdict.NO_STACK_TRACE) ? failure.detail() : last.detail(),
-          isRepeated ? StepText.states(before, replay.describeState()) : "");
+          isRepeated ? StepText.states(before, replay.describeState()) : "",
+          steps.get(steps.size() - 1).outcome() == null);
     }
   }
 }

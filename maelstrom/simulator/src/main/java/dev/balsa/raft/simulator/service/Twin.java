@@ -8,6 +8,7 @@ import dev.balsa.raft.simulator.lint.Warning;
 import dev.balsa.raft.simulator.service.Difference.Place;
 import dev.balsa.raft.simulator.service.TwinMachine.Result;
 import dev.balsa.raft.simulator.service.TwinMachine.View;
+import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -93,6 +94,19 @@ public final class Twin {
   /** Whether the machine keeps its state on the heap. */
   public static boolean supports(Object machine) {
     return machine instanceof TypedStateMachine<?, ?, ?>;
+  }
+
+  /**
+   * Whether a new machine has the same fields after it restores this one's snapshot. If not, only a
+   * twin can decide whether that matters.
+   */
+  public static boolean restoresAlike(TypedMachine<?, ?> machine, TypedMachine<?, ?> fresh) {
+    try {
+      new TwinMachine(fresh).restore(new TwinMachine(machine).view());
+      return Difference.between(machine, fresh).isNone();
+    } catch (IOException | RuntimeException e) {
+      return false;
+    }
   }
 
   /** The machine that has applied the entries without a restore, but for a change of code. */
