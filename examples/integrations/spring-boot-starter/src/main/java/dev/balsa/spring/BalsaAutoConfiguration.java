@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.spring;
 
+import static dev.balsa.server.settings.SettingException.naming;
 import static dev.balsa.server.settings.SettingException.require;
 
 import dev.balsa.micrometer.BalsaMetrics;
@@ -18,6 +19,8 @@ import dev.balsa.server.host.HostHealth;
 import dev.balsa.server.host.PodAdmission;
 import dev.balsa.server.host.RemoteFactory;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
@@ -81,11 +84,18 @@ public final class BalsaAutoConfiguration {
         "needs one bean of type GroupService or ShardedService, but found "
             + services
             + "; declare one, or set this to false");
-    return new HostFactory(
-        properties.toSettings(),
-        bundles.peer,
-        transport -> customizers.forEach(customizer -> customizer.transport(transport)),
-        host -> customizers.forEach(customizer -> customizer.host(host)));
+    HostFactory factory =
+        new HostFactory(
+            properties.toSettings(),
+            bundles.peer,
+            transport -> customizers.forEach(customizer -> customizer.transport(transport)),
+            host -> customizers.forEach(customizer -> customizer.host(host)));
+    // Now, and with the umask's permissions, because the application may keep its own files there.
+    Path directory = factory.layout().root();
+    if (!Files.isDirectory(directory)) {
+      naming("balsa.data-dir", () -> Files.createDirectories(directory));
+    }
+    return factory;
   }
 
   @Bean
@@ -142,12 +152,12 @@ public final class BalsaAutoConfiguration {
     @Bean
     <C, R> TypedClient<C, R> balsaClient(
         GroupService<C, R> service, RaftNode<Applied<R>> balsaNode) {
-      return TypedClient.of(service.commands, balsaNode);
+      return service.client.apply(balsaNode);
     }
 
     @Bean
     @SuppressWarnings("unchecked") // Spring infers the machine's type from the injection point
-    <C, R, M extends TypedMachine<C, R>> TypedGroup<C, R, M> balsaGroup(
+    <C, R, M extends TypedMachine<C, R>> TypedGroup<C, R, M> balsaTypedGroup(
         GroupService<C, R> service, RaftNode<Applied<R>> balsaNode) {
       return TypedGroup.of(balsaNode, (M) service.machine);
     }

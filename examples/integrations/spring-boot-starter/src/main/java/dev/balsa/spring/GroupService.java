@@ -25,29 +25,32 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class GroupService<C, R> {
-  final Codec<C> commands;
+  final Function<RaftNode<Applied<R>>, TypedClient<C, R>> client;
   final TypedMachine<C, R> machine;
   final Function<RaftNode<Applied<R>>, RemoteServer.Builder> server;
 
   private GroupService(
-      Codec<C> commands,
+      Function<RaftNode<Applied<R>>, TypedClient<C, R>> client,
       TypedMachine<C, R> machine,
       Function<RaftNode<Applied<R>>, RemoteServer.Builder> server) {
     var unused = machine.machineControl(); // refuses a proxy before any file is created
-    this.commands = commands;
+    this.client = client;
     this.machine = machine;
     this.server = server;
   }
 
   /** A group for this application's own use. Its remote port serves only administration. */
   public static <C, R> GroupService<C, R> of(Codec<C> commands, TypedMachine<C, R> machine) {
-    return new GroupService<>(commands, machine, RemoteServer::forAdministration);
+    return new GroupService<C, R>(
+        node -> TypedClient.of(commands, node), machine, RemoteServer::forAdministration);
   }
 
   /** A group whose remote port also serves commands and queries. */
   public static <C, R, Q, A, M extends TypedMachine<C, R>> GroupService<C, R> of(
       Protocol<C, R, Q, A> protocol, M machine, QueryHandler<M, Q, A> queries) {
-    return new GroupService<>(
-        protocol.commands(), machine, node -> RemoteServer.of(protocol, node, machine, queries));
+    return new GroupService<C, R>(
+        node -> TypedClient.forPort(protocol.commands(), node),
+        machine,
+        node -> RemoteServer.of(protocol, node, machine, queries));
   }
 }

@@ -62,8 +62,22 @@ public final class ShardedService<C, R, M extends TypedMachine<C, R>> {
    */
   public static <C, R, Q, A, M extends TypedMachine<C, R>> ShardedService<C, R, M> of(
       Protocol<C, R, Q, A> protocol, LongFunction<M> machines, QueryHandler<M, Q, A> queries) {
+    return of(protocol.commands(), protocol, machines, queries);
+  }
+
+  /**
+   * As {@link #of(Protocol, LongFunction, QueryHandler)}, for a protocol whose command codec is not
+   * the state machines', such as JSON.
+   *
+   * @param commands the state machines' codec, which the {@link Shards} bean uses
+   */
+  public static <C, R, Q, A, M extends TypedMachine<C, R>> ShardedService<C, R, M> of(
+      Codec<C> commands,
+      Protocol<C, R, Q, A> protocol,
+      LongFunction<M> machines,
+      QueryHandler<M, Q, A> queries) {
     return new ShardedService<C, R, M>(
-        host -> Shards.on(host, protocol.commands(), machines),
+        host -> Shards.on(host, commands, machines),
         (host, shards) -> RemoteServer.of(protocol, host, shards, queries),
         protocol);
   }

@@ -88,7 +88,7 @@ class RestoreTest extends Applications {
     assertRefused(OneGroup.class, "does not exist", target, from + ".missing");
     assertRefused(WithShards.class, "needs a catalog with its shards", target, from);
     assertRefused(OneGroup.class, "not of service", target, from, "balsa.restore.service=abc");
-    assertThat(directory.resolve("new")).doesNotExist();
+    assertThat(directory.resolve("new")).isEmptyDirectory();
 
     String members = "balsa.members=1=" + FreePorts.address();
     try (var restored = start(OneGroup.class, target, members, from)) {
