@@ -104,7 +104,7 @@ public final class BalsaServer<C, R, M extends TypedMachine<C, R>> implements Au
     return member.registry;
   }
 
-  /** Whether this member has caught up and serves, as {@code /readyz} reports. Does not block. */
+  /** Whether this member has caught up and serves. Does not block. */
   public boolean isReady() {
     return member.isReady();
   }
@@ -187,7 +187,7 @@ public final class BalsaServer<C, R, M extends TypedMachine<C, R>> implements Au
     /**
      * Runs an action on the starting thread once the ports are open, for example to start a web
      * server that uses {@link BalsaServer#group}. There may be no leader yet. The action must
-     * return; if it throws, the start fails.
+     * return before {@code /readyz} passes; if it throws, the start fails.
      */
     public Builder<C, R, M> onStart(Consumer<BalsaServer<C, R, M>> action) {
       onStart = onStart.andThen(action);
@@ -249,6 +249,7 @@ public final class BalsaServer<C, R, M extends TypedMachine<C, R>> implements Au
                 });
         var server = new BalsaServer<C, R, M>(member, TypedGroup.<C, R, M>of(node, machine));
         onStart.accept(server);
+        member.markApplicationStarted();
         return server;
       } catch (Throwable e) {
         member.close();

@@ -68,6 +68,7 @@ final class RunningMember implements AutoCloseable {
   private final Deque<AutoCloseable> opened = new ArrayDeque<>();
   private volatile @Nullable String managementAddress;
   private volatile @Nullable HostHealth health;
+  private volatile boolean hasApplicationStarted;
   private volatile boolean isClosing;
 
   /** Checks the settings, and writes nothing. */
@@ -155,7 +156,10 @@ final class RunningMember implements AutoCloseable {
     try {
       ManagementPort port =
           new ManagementPort(
-              ListenAddress.resolve(property, bind), this::isLive, this::isReady, registry::scrape);
+              ListenAddress.resolve(property, bind),
+              this::isLive,
+              () -> hasApplicationStarted && isReady(),
+              registry::scrape);
       opened.push(port);
       managementAddress = bind.substring(0, bind.lastIndexOf(':') + 1) + port.port();
     } catch (IOException e) {
@@ -237,6 +241,13 @@ final class RunningMember implements AutoCloseable {
 
   Optional<String> managementAddress() {
     return Optional.ofNullable(managementAddress);
+  }
+
+  /**
+   * Until then {@code /readyz} fails, or a load balancer would call a web server that is not up.
+   */
+  void markApplicationStarted() {
+    hasApplicationStarted = true;
   }
 
   boolean isLive() {

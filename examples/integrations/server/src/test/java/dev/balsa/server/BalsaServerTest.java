@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.server;
 
+import static dev.balsa.raft.waiting.GroupWaits.awaitServed;
 import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
 import static dev.balsa.raft.waiting.Waits.DEADLINE;
 import static dev.balsa.raft.waiting.Waits.await;
+import static dev.balsa.raft.waiting.Waits.awaitAsserted;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.model.Member;
@@ -15,7 +19,9 @@ import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.TypedGroup;
+import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.testkit.FreePorts;
+import dev.balsa.raft.testkit.Loopback;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.remote.RemoteClient;
@@ -30,6 +36,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -39,6 +47,7 @@ class BalsaServerTest extends Servers {
   @Test
   void servesBothKindsOfCallerAndKeepsItsState() throws Exception {
     var first = startReady("--dev");
+    assertThat(DataFiles.isPrivate(data())).isTrue();
     first.group().proposeOnce("a", 5L).get();
     try (var client =
         RemoteClient.builder(first.remoteAddress()).timeout(DEADLINE).build(Total.PROTOCOL)) {
@@ -105,6 +114,8 @@ class BalsaServerTest extends Servers {
         "--restore-from=absent.tar|does not exist",
         "--restore-from=pom.xml|balsa.restore-from:",
         "--import-from=pom.xml|balsa.import-from: needs a state machine with a database",
+        "--id= --members= --pods.address=127.0.0.1:1{ordinal} --pods.name=total-x|does not end in an ordinal",
+        "--machine-dir=pom.xml|balsa.machine-dir: pom.xml is a file",
         "--dev --join=127.0.0.1:7|runs a single member",
         "--dev --remote.bind=0.0.0.0:7|runs only on loopback"
       })
@@ -237,5 +248,80 @@ class BalsaServerTest extends Servers {
     assertThat(ServerProcess.run(BalsaServer.of(broken), soleMember("--wal.segment-bytes=1MB")))
         .isEqualTo(1);
     assertThat(ServerProcess.run(Total.server(), soleMember("--id=x"))).isEqualTo(2);
+  }
+
+  @Test
+  void theReadinessProbeWaitsForTheApplication() throws Exception {
+    var builder =
+        Total.server()
+            .onStart(
+                server -> {
+                  await(server::isReady);
+                  assertThat(assertDoesNotThrow(() -> http(server, "/readyz").getResponseCode()))
+                      .isEqualTo(503);
+                });
+    try (var server = builder.start(soleMember())) {
+      awaitAsserted(() -> assertThat(http(server, "/readyz").getResponseCode()).isEqualTo(200));
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void theEmptiedFounderOfAGrownClusterEndsWithCode5() throws Exception {
+    String seed = FreePorts.address();
+    String address = FreePorts.address();
+    try (var first = startReady("--members=1=" + seed)) {
+      var second =
+          start(
+              "--id=2",
+              "--data-dir=" + directory.resolve("2"),
+              "--members=",
+              "--join=" + seed,
+              "--peer.bind=" + address);
+      first
+          .group()
+          .node()
+          .changeMembership(
+              MembershipChange.none().addLearner(Member.of(2, address).withAutoPromote()))
+          .get();
+      await(() -> second.group().node().status().membership().isVoter(2));
+    }
+    String[] emptied = soleMember("--members=1=" + seed, "--data-dir=" + directory.resolve("new"));
+    assertThat(
+            assertTimeoutPreemptively(DEADLINE, () -> ServerProcess.run(Total.server(), emptied)))
+        .isEqualTo(5);
+  }
+
+  private BalsaServer<Long, Long, Total> startPod(int pod, int port, String disk, String... more)
+      throws Exception {
+    Stream<String> usual =
+        Stream.of(
+            "--id=",
+            "--members=",
+            "--data-dir=" + directory.resolve(disk),
+            "--pods.address=127.0.0.1{ordinal}:" + port,
+            "--pods.founders=1",
+            "--pods.name=total-" + pod,
+            "--join-timeout=2m");
+    return start(Stream.concat(usual, Stream.of(more)).toArray(String[]::new));
+  }
+
+  @Test
+  @Tag("slow")
+  void aLaterPodIsAdmittedAndAnEmptiedFounderJoinsIt() throws Exception {
+    Loopback.assumeAvailable("127.0.0.10");
+    int port = FreePorts.port();
+    assertThatThrownBy(() -> startPod(0, port, "0", "--restore-from=absent.tar"))
+        .hasMessageContaining("does not exist");
+    assertThat(directory).isEmptyDirectory();
+
+    try (var founder = startPod(0, port, "0")) {
+      awaitServed(() -> founder.group().proposeOnce("a", 4L));
+      var later = startPod(1, port, "1");
+      await(later::isReady);
+      assertThat(total(later)).isEqualTo(4);
+    }
+    assertThat(startPod(0, port, "empty").isReady()).isFalse();
+    assertThat(directory.resolve("empty/joined")).exists();
   }
 }

@@ -16,8 +16,12 @@ import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Date;
 import java.util.List;
+import org.bouncycastle.cert.jcajce.JcaX509v2CRLBuilder;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -61,11 +65,11 @@ class PemTlsTest extends Servers {
     return arguments;
   }
 
-  private static long query(String address, X509Bundle issuer, X509Bundle trusted, Duration timeout)
+  private static long query(String address, X509Bundle own, X509Bundle trusted, Duration timeout)
       throws Exception {
     try (var client =
         RemoteClient.builder(address)
-            .tls(issue(issuer).toKeyManagerFactory(), trusted.toTrustManagerFactory())
+            .tls(own.toKeyManagerFactory(), trusted.toTrustManagerFactory())
             .timeout(timeout)
             .build(Total.PROTOCOL)) {
       return client.query(0L).get();
@@ -78,7 +82,7 @@ class PemTlsTest extends Servers {
     List<String> arguments = bothPorts(clientsCa);
     arguments.add("--members=1=" + peer);
     String remote = startReady(arguments.toArray(String[]::new)).remoteAddress();
-    assertThat(query(remote, clientsCa, membersCa, DEADLINE)).isZero();
+    assertThat(query(remote, issue(clientsCa), membersCa, DEADLINE)).isZero();
     try (var plaintext = NettyTransport.builder().bind("127.0.0.1:0").build()) {
       assertThatThrownBy(() -> plaintext.ask(peer)).isInstanceOf(IOException.class);
     }
@@ -87,8 +91,8 @@ class PemTlsTest extends Servers {
     X509Bundle nextClients = authority("next clients");
     write("peer", nextMembers, nextMembers);
     write("remote", nextMembers, nextClients);
-    assertThat(query(remote, nextClients, nextMembers, DEADLINE)).isZero();
-    assertThatThrownBy(() -> query(remote, clientsCa, nextMembers, Duration.ofSeconds(1)))
+    assertThat(query(remote, issue(nextClients), nextMembers, DEADLINE)).isZero();
+    assertThatThrownBy(() -> query(remote, issue(clientsCa), nextMembers, Duration.ofSeconds(1)))
         .hasCauseInstanceOf(RemoteRefusedException.class);
     var renewed =
         Certificates.of(
@@ -107,5 +111,23 @@ class PemTlsTest extends Servers {
     assertThatThrownBy(() -> start(arguments))
         .hasMessageStartingWith("balsa.remote.ca-file: trusts a CA of balsa.peer.ca-file");
     assertThat(data()).doesNotExist();
+  }
+
+  @Test
+  void aRevokedClientIsRefused() throws Exception {
+    X509Bundle revoked = issue(clientsCa);
+    Date now = Date.from(Instant.now());
+    var list =
+        new JcaX509v2CRLBuilder(clientsCa.getCertificate(), now)
+            .addCRLEntry(revoked.getCertificate().getSerialNumber(), now, 0)
+            .build(
+                new JcaContentSignerBuilder("SHA256withECDSA")
+                    .build(clientsCa.getKeyPair().getPrivate()));
+    List<String> arguments = bothPorts(clientsCa);
+    arguments.add("--remote.crl-file=" + Files.write(directory.resolve("crl"), list.getEncoded()));
+    String remote = startReady(arguments.toArray(String[]::new)).remoteAddress();
+    assertThat(query(remote, issue(clientsCa), membersCa, DEADLINE)).isZero();
+    assertThatThrownBy(() -> query(remote, revoked, membersCa, Duration.ofSeconds(1)))
+        .hasCauseInstanceOf(RemoteRefusedException.class);
   }
 }

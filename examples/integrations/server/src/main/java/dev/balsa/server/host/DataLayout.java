@@ -6,6 +6,7 @@ import static dev.balsa.server.settings.Setting.MACHINE_DIR;
 import static dev.balsa.server.settings.SettingException.naming;
 import static dev.balsa.server.settings.SettingException.require;
 
+import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.server.settings.Setting;
 import dev.balsa.server.settings.SettingException;
@@ -103,7 +104,11 @@ public record DataLayout(Path root, Path log, @Nullable Path machines) {
 
   void create() {
     if (!Files.isDirectory(root)) {
-      naming(PROPERTY, () -> Files.createDirectories(root));
+      try {
+        DataFiles.createPrivateDirectories(root);
+      } catch (IOException e) {
+        throw new SettingException(PROPERTY, e);
+      }
     }
   }
 

@@ -209,7 +209,6 @@ public final class HostFactory {
   private void restoreIfAsked(boolean isSharded) {
     String source = settings.text(RESTORE_FROM);
     if (source != null && seeds.isEmpty()) {
-
       new StartupRestore(
               source,
               token,
@@ -258,11 +257,10 @@ public final class HostFactory {
   public RaftHost start(boolean isSharded) throws IOException {
     Pod self = pod;
     if (self != null) {
-      layout.create();
       seeds =
           naming(
               "balsa.data-dir",
-              () -> self.seeds(transport, log, layout.root(), token, settings.has(RESTORE_FROM)));
+              () -> self.seeds(transport, log, layout, token, settings.has(RESTORE_FROM)));
     }
     if (seeds.isEmpty()) {
       host.bootstrap(founders, token);

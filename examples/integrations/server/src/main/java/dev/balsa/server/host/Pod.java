@@ -149,14 +149,14 @@ final class Pod {
    * @param isRestoring whether the founders start from a backup, which changes the cluster id
    */
   List<String> seeds(
-      Transport transport, LogDirectory log, Path directory, String token, boolean isRestoring)
+      Transport transport, LogDirectory log, DataLayout layout, String token, boolean isRestoring)
       throws IOException {
     List<String> others =
         IntStream.range(0, Math.max(ordinal + 1, founderCount) + LOOKAHEAD)
             .filter(pod -> pod != ordinal)
             .mapToObj(this::address)
             .toList();
-    Path note = directory.resolve("joined");
+    Path note = layout.root().resolve("joined");
     if (id() > founderCount || Files.exists(note)) {
       return others;
     }
@@ -166,11 +166,12 @@ final class Pod {
     for (String address : others) {
       if (showsCluster(transport, address, token, isRestoring)) {
         LOG.info("this pod is empty, and {} belongs to an existing cluster; joining it", address);
+        layout.create();
         // Before the log exists. Restarted before its admission, the pod would otherwise take the
         // formatted log for a founder's.
         Files.writeString(note, "This pod never founds a cluster.\n", StandardCharsets.UTF_8);
         DataFiles.sync(note);
-        DataFiles.syncDirectory(directory);
+        DataFiles.syncDirectory(layout.root());
         return Stream.concat(Stream.of(address), others.stream()).distinct().toList();
       }
     }

@@ -9,6 +9,7 @@ import dev.balsa.raft.backup.RestoreOptions;
 import dev.balsa.raft.backup.RestoreResult;
 import dev.balsa.raft.node.RaftHostBuilder;
 import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.LogDirectory;
 import dev.balsa.server.settings.SettingException;
 import java.io.IOException;
@@ -81,7 +82,7 @@ record StartupRestore(
       return Backup.open(file);
     }
     if (!Files.isDirectory(dataDirectory)) {
-      Files.createDirectories(dataDirectory);
+      DataFiles.createPrivateDirectories(dataDirectory);
     }
     try (InputStream pipe = Files.newInputStream(file)) {
       return Backup.open(pipe, dataDirectory, progress -> {});
