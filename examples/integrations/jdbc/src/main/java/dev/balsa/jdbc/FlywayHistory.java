@@ -30,7 +30,8 @@ final class FlywayHistory {
           + " OR (SELECT count(*) FROM pragma_table_info(t.name) c WHERE lower(c.name) IN ('installed_rank', 'version', 'script')) = 3)";
 
   /** One row of the history. A missing value is empty. */
-  private record Run(String version, String file, String checksum, boolean hasFailed) {
+  private record Run(
+      String version, String file, String checksum, boolean isBaseline, boolean hasFailed) {
     static Run of(ResultSet row) throws SQLException {
       Map<String, String> values = new HashMap<>();
       for (int i = 1; i <= row.getMetaData().getColumnCount(); i++) {
@@ -42,7 +43,16 @@ final class FlywayHistory {
           values.getOrDefault("VERSION", ""),
           values.getOrDefault("SCRIPT", "").replaceFirst(".*[/\\\\]", ""),
           values.getOrDefault("CHECKSUM", ""),
+          values.getOrDefault("TYPE", "").endsWith("BASELINE"),
           Set.of("0", "false").contains(values.getOrDefault("SUCCESS", "")));
+    }
+
+    /** A baseline stands for all versions up to its own. */
+    boolean covers(int other) {
+      String whole = version.replaceFirst("\\..*", "");
+      return (isBaseline && whole.matches("\\d{1,18}"))
+          ? other <= Long.parseLong(whole)
+          : version.matches("0*" + other);
     }
 
     /** An equal version alone proves nothing, because squashed migrations may start again at 2. */
@@ -77,7 +87,7 @@ final class FlywayHistory {
       String checksum = checksumOf(migration);
       if (runs.stream().anyMatch(run -> run.isOf(file, checksum))) {
         repeated.add(file.isEmpty() ? "version " + migration.version() : file);
-      } else if (runs.stream().anyMatch(run -> run.version.matches("0*" + migration.version()))) {
+      } else if (runs.stream().anyMatch(run -> run.covers(migration.version()))) {
         doubtful.add(migration.version());
       }
     }

@@ -97,6 +97,14 @@ class ImportChecksTest {
         .contains("lists the versions [2]");
   }
 
+  @Test
+  void aBaselineStandsForEarlierVersions() throws IOException {
+    record("flyway_schema_history", "3.1", "<< Flyway Baseline >>", null, true);
+    plain.sql("ALTER TABLE flyway_schema_history ADD type TEXT DEFAULT 'BASELINE'").update();
+    assertThat(importInto("a", fromFile(2, "V2.sql"), fromFile(3, "V3.sql"), fromFile(4, "V4.sql")))
+        .contains("lists the versions [2, 3]");
+  }
+
   static Stream<List<?>> times() {
     List<String> clock = List.of("00:00", "09:30", "09:30:10", "09:30:20.5", "23:59:59.99999999");
     return Stream.of(
