@@ -88,6 +88,11 @@ final class ConnectionBackend implements Backend {
   }
 
   @Override
+  public boolean isInCall() {
+    return isInCall.getAsBoolean();
+  }
+
+  @Override
   public long requireCall() throws SQLException {
     // Another thread would see half of a command, or write into one on this member alone.
     if (!isInCall.getAsBoolean()) {
@@ -301,7 +306,7 @@ final class ConnectionBackend implements Backend {
           "a java.sql.Timestamp, Date or Time without a Calendar depends on the member's time zone; call allowJdbcDates() in the machine's constructor, or bind a java.time value with setObject");
     }
     if (!isUtc()) {
-      throw halt(notUtc());
+      throw halt("cannot bind a parameter", notUtc());
     }
   }
 
@@ -315,11 +320,11 @@ final class ConnectionBackend implements Backend {
   }
 
   @Override
-  public SQLException halt(String reason) {
+  public SQLException halt(String what, String reason) {
     SQLException failure = new SQLException(reason);
     return statements.get().currentIndex() == 0
         ? failure
-        : asSqlException(statements.get().stop("cannot bind a parameter", failure));
+        : asSqlException(statements.get().stop(what, failure));
   }
 
   /** With the SQLSTATE by which libraries choose their own exception. */

@@ -93,7 +93,7 @@ final class SqlBanks {
   }
 
   static final class OnMyBatis implements Bank {
-    private final SqlSessionFactory sessions;
+    final SqlSessionFactory sessions;
 
     OnMyBatis(DataSource source) {
       var configuration =

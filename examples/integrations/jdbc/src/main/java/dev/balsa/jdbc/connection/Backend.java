@@ -20,6 +20,9 @@ public interface Backend {
   /** False for SQLite. */
   boolean isH2();
 
+  /** Whether Balsa is calling the machine on this thread. */
+  boolean isInCall();
+
   /**
    * Returns the index of the entry that is being applied, or 0 in a read.
    *
@@ -65,5 +68,5 @@ public interface Backend {
   void checkJdbcDate() throws SQLException;
 
   /** Returns the exception to throw. This member halts even if {@code apply} catches that. */
-  SQLException halt(String reason);
+  SQLException halt(String what, String reason);
 }

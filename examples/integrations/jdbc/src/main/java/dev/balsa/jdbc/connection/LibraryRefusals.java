@@ -21,7 +21,15 @@ public final class LibraryRefusals {
 
   /** Why this statement must not run, or null. H2 would insert a row without the given values. */
   public static @Nullable String ofStatement(String text) {
-    return text.startsWith("INSERT INTO ") && text.endsWith(" () VALUES()") ? NO_COLUMNS : null;
+    return text.endsWith(" () VALUES()") && isInSpringInsert() ? NO_COLUMNS : null;
+  }
+
+  /** The same text is valid on H2 if the application has written it. */
+  private static boolean isInSpringInsert() {
+    return StackWalker.getInstance()
+        .walk(
+            frames ->
+                frames.anyMatch(frame -> frame.getClassName().endsWith(".AbstractJdbcInsert")));
   }
 
   /** The refusal that has led to this exception, which does not have it as its cause; or null. */

@@ -26,8 +26,12 @@ public final class MachineConnection {
 
   /** Does not call the backend yet. */
   public MachineConnection(Backend backend) {
+    this(backend, /* isShared= */ true);
+  }
+
+  private MachineConnection(Backend backend, boolean isShared) {
     this.backend = backend;
-    this.transaction = new Transaction(backend);
+    this.transaction = new Transaction(backend, isShared);
   }
 
   /** Always the same object. */
@@ -36,8 +40,8 @@ public final class MachineConnection {
   }
 
   /**
-   * Creates a DataSource. Where transactions work, each of its connections has its own: otherwise
-   * the commit of an inner transaction would hide the outer one's writes from its rollback.
+   * Creates a DataSource. In a call, each of its connections has its own transaction: otherwise the
+   * commit of an inner transaction would hide the outer one's writes from its rollback.
    */
   public DataSource newDataSource() {
     return Proxies.of(
@@ -45,8 +49,8 @@ public final class MachineConnection {
         (method, arguments) ->
             switch (method.getName()) {
               case "getConnection" ->
-                  backend.hasTransactions()
-                      ? new MachineConnection(backend).connection
+                  backend.isInCall()
+                      ? new MachineConnection(backend, /* isShared= */ false).connection
                       : connection;
               case "getLoginTimeout" -> 0;
               case "getLogWriter", "setLogWriter", "setLoginTimeout" -> null;
@@ -121,7 +125,7 @@ public final class MachineConnection {
     backend.warnOnce(
         "transactions of SQL libraries need feature level 6. Until then, commit and rollback reject their command, and JDBI's useTransaction undoes nothing; upgrade all members, and run 'balsa-admin raise-level'");
     return switch (method.getName()) {
-      case "getAutoCommit" -> false;
+      case "getAutoCommit" -> transaction.isAutoCommitBelowLevelSix();
       case "setAutoCommit" -> requireNoChange(method, arguments[0].equals(false));
       // A caller that ignored a failed rollback would keep writes that it meant to undo.
       default ->

@@ -68,7 +68,9 @@ final class SetterValues {
       }
       return value;
     } catch (IOException e) {
-      throw backend.halt("cannot read the stream of parameter " + arguments[0] + ": " + e);
+      throw backend.halt(
+          "cannot bind a parameter",
+          "cannot read the stream of parameter " + arguments[0] + ": " + e);
     }
   }
 

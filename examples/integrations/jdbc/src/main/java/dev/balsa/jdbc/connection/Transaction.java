@@ -8,33 +8,55 @@ import org.jspecify.annotations.NullMarked;
  * The transaction that a library sees on one connection. It never reaches the database, whose own
  * transaction holds whole commands. It only finds out whether a rollback concerns any write.
  *
- * <p><b>Threads.</b> Only while {@link Backend#hasTransactions} is true.
+ * <p><b>Threads.</b> Only the one on which Balsa is calling the machine.
  */
 @NullMarked
 final class Transaction {
+  private static final String KEPT_SESSION =
+      "a SQL library uses a connection on which an earlier call left auto-commit off, so it may skip a rollback; open and close each session or handle within one call";
+
   private final Backend backend;
+
+  /** Whether all of the machine's code uses this connection, instead of one session. */
+  private final boolean isShared;
+
   private long call = -1;
   private boolean isAutoCommit = true;
 
   /** How many writes of the current call precede this transaction. */
   private long earlierWrites;
 
-  Transaction(Backend backend) {
+  /** Whether the library may rely on auto-commit being off. Outlasts the call. */
+  private boolean isLeftOff;
+
+  Transaction(Backend backend, boolean isShared) {
+    this.isShared = isShared;
     this.backend = backend;
   }
 
   boolean isAutoCommit() throws SQLException {
-    boolean wasAutoCommit = isAutoCommit;
     forgetEarlierCall();
-    if (isAutoCommit && !wasAutoCommit) {
-      backend.warnOnce(
-          "a SQL library uses a connection on which an earlier call turned auto-commit off, so it may skip a rollback; open and close each session or handle within one call");
+    if (isAutoCommit && isLeftOff) {
+      // MyBatis would now skip its rollback, but not on a member whose session is new.
+      if (!isShared && backend.writesInCall() > earlierWrites) {
+        throw backend.halt("cannot continue a transaction", KEPT_SESSION);
+      }
+      backend.warnOnce(KEPT_SESSION);
     }
     return isAutoCommit;
   }
 
+  /** Always false. A session that learns this may still be open after the raise. */
+  boolean isAutoCommitBelowLevelSix() {
+    if (!isShared && backend.isInCall()) {
+      isLeftOff = true;
+    }
+    return false;
+  }
+
   void setAutoCommit(boolean isOn) throws SQLException {
     forgetEarlierCall();
+    isLeftOff = !isOn;
     if (isOn != isAutoCommit) {
       commit();
       isAutoCommit = isOn;
