@@ -270,14 +270,15 @@ class BalsaServerTest extends Servers {
   void theEmptiedFounderOfAGrownClusterEndsWithCode5() throws Exception {
     String seed = FreePorts.address();
     String address = FreePorts.address();
-    try (var first = startReady("--members=1=" + seed)) {
-      var second =
-          start(
-              "--id=2",
-              "--data-dir=" + directory.resolve("2"),
-              "--members=",
-              "--join=" + seed,
-              "--peer.bind=" + address);
+    String[] joiner = {
+      "--id=2",
+      "--data-dir=" + directory.resolve("2"),
+      "--members=",
+      "--join=" + seed,
+      "--peer.bind=" + address
+    };
+    try (var first = startReady("--members=1=" + seed);
+        var second = start(joiner)) {
       first
           .group()
           .node()
@@ -285,10 +286,18 @@ class BalsaServerTest extends Servers {
               MembershipChange.none().addLearner(Member.of(2, address).withAutoPromote()))
           .get();
       await(() -> second.group().node().status().membership().isVoter(2));
+      awaitServed(() -> second.group().proposeOnce("a", 1L));
     }
+    // While member 2 is down. Reached before its election, the founder would repair itself.
     String[] emptied = soleMember("--members=1=" + seed, "--data-dir=" + directory.resolve("new"));
-    assertThat(
-            assertTimeoutPreemptively(DEADLINE, () -> ServerProcess.run(Total.server(), emptied)))
+    var server =
+        Total.server()
+            .onStart(
+                founder -> {
+                  assertThat(assertDoesNotThrow(() -> total(founder))).isZero();
+                  assertDoesNotThrow(() -> start(joiner));
+                });
+    assertThat(assertTimeoutPreemptively(DEADLINE, () -> ServerProcess.run(server, emptied)))
         .isEqualTo(5);
   }
 
