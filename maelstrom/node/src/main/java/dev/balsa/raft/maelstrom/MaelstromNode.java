@@ -9,6 +9,7 @@ import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.TypedGroup;
 import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.service.Versioned;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.wal.Wal;
 import java.io.IOException;
@@ -31,7 +32,8 @@ import org.jspecify.annotations.NullMarked;
  * }</pre>
  *
  * <p>The member uses the preset, a real write-ahead log and frequent snapshots. It sends commands
- * through a session, so each is retried and applied at most once. Queries are linearizable.
+ * through a session, so each is retried and applied at most once. Queries are linearizable. A
+ * {@link Versioned} machine is raised to its version as soon as all members answer.
  *
  * <p>A request is the body of a message. A reply is a map, a record or anything else that Jackson
  * writes as an object; the node adds {@code type} and {@code in_reply_to}.
@@ -168,6 +170,10 @@ public final class MaelstromNode<C, R, M extends TypedMachine<C, R>> {
       builder.machineDirectory(setup.databaseDirectory());
     }
     TypedGroup<C, R, M> group = TypedGroup.of(builder.start(), machine);
-    return new TypedMember<>(setup, group, handlers, errors);
+    TypedMember<C, R, M> member = new TypedMember<>(setup, group, handlers, errors);
+    if (machine instanceof Versioned versioned) {
+      member.raiseVersion(versioned.supportedVersion());
+    }
+    return member;
   }
 }

@@ -15,6 +15,8 @@ import dev.balsa.raft.service.TypedMachine;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
@@ -31,6 +33,8 @@ final class TypedMember<C, R, M extends TypedMachine<C, R>> extends Member {
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(TypedMember.class);
+  private static final Executor NEXT_RAISE =
+      CompletableFuture.delayedExecutor(200, TimeUnit.MILLISECONDS, Runnable::run);
 
   private final TypedGroup<C, R, M> group;
   private final Map<String, Handler<C, R, M>> handlers;
@@ -48,6 +52,16 @@ final class TypedMember<C, R, M extends TypedMachine<C, R>> extends Member {
     this.group = group.withRetryTime(PATIENCE);
     this.handlers = Map.copyOf(handlers);
     this.errors = Map.copyOf(errors);
+  }
+
+  /** A test has no operator. A raise needs an answer from every member, so it is repeated. */
+  void raiseVersion(int version) {
+    var node = group.node();
+    if (node.applicationVersion() < version && !terminated().isDone()) {
+      var unused =
+          node.raiseApplicationVersion(version)
+              .whenCompleteAsync((done, failure) -> raiseVersion(version), NEXT_RAISE);
+    }
   }
 
   @Override

@@ -2,6 +2,7 @@
 package dev.balsa.raft.maelstrom;
 
 import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,6 +11,7 @@ import dev.balsa.raft.maelstrom.wire.Json;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.service.Versioned;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -30,7 +32,7 @@ class MaelstromNodeTest {
 
   record Add(long delta) {}
 
-  private final class Sum extends TypedStateMachine<Add, Long, Long> {
+  private class Sum extends TypedStateMachine<Add, Long, Long> {
     long total;
 
     Sum() {
@@ -147,6 +149,29 @@ class MaelstromNodeTest {
     assertThat(total("n2")).isEqualTo(total("n0"));
     assertThat(hasRestored).isTrue();
     assertThat(broken).isNotDone();
+  }
+
+  @Test
+  @Tag("slow")
+  void aVersionedMachineIsRaised() throws Exception {
+    class Second extends Sum implements Versioned {
+      @Override
+      public int supportedVersion() {
+        return 2;
+      }
+    }
+    network = new LocalNetwork(directory, "n0", "n1");
+    network.use(
+        setup ->
+            MaelstromNode.of(new Second())
+                .query("read", (sum, json) -> Map.of("value", sum.version()))
+                .start(setup),
+        broken::complete);
+    network.start("n0");
+    network.start("n1");
+
+    await(() -> total("n0") == 2);
+    assertThat(total("n1")).isEqualTo(2);
   }
 
   @Test
