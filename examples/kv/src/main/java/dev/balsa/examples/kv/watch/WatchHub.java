@@ -485,7 +485,7 @@ public final class WatchHub {
   private void tellProgress() {
     for (WatchStream stream : List.copyOf(askedForProgress)) {
       // Not before: whoever hears of a revision takes it that nothing up to it will follow.
-      if (stream.hasHeardAll() && stream.sink.isReady()) {
+      if (stream.sink.isReady() && stream.hasHeardAll()) {
         askedForProgress.remove(stream);
         guard(stream, () -> stream.sink.progress(seen.revision()));
       }

@@ -26,6 +26,9 @@ public final class WatchStream {
   private final WatchHub hub;
   private long nextId;
 
+  /** The watcher that last made {@link #hasHeardAll} false, or null. */
+  private Watcher unsynced;
+
   WatchStream(WatchHub hub, WatchSink sink) {
     this.hub = hub;
     this.sink = sink;
@@ -80,6 +83,11 @@ public final class WatchStream {
 
   /** Whether each of its watchers was told all that it wants up to now. */
   boolean hasHeardAll() {
-    return watchers.values().stream().allMatch(Watcher::hasHeardAll);
+    // A pending progress request asks in every turn, which must not scan the idle watchers.
+    if (unsynced == null || unsynced.hasHeardAll()) {
+      unsynced =
+          watchers.values().stream().filter(each -> !each.hasHeardAll()).findAny().orElse(null);
+    }
+    return unsynced == null;
   }
 }

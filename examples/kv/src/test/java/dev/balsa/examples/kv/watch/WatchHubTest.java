@@ -440,6 +440,21 @@ class WatchHubTest {
   }
 
   @Test
+  void aProgressRequestWaitsUntilEveryFutureWatchHasStartedOrEnded() {
+    for (long start : new long[] {0, 3, 99}) {
+      stream.create(creation("a", start));
+    }
+    stream.requestProgress();
+    turnUntilIdle();
+    put("v", "b");
+    turnUntilIdle();
+    assertThat(sink.lines()).containsExactly("created 0 @1", "created 1 @1", "created 2 @1");
+    stream.cancel(2);
+    turnUntilIdle();
+    assertThat(sink.lines()).endsWith("canceled 2 @2", "progress -1 @2");
+  }
+
+  @Test
   void watchesOnTheFutureAreNotBehindAndEachStartsAtItsRevision() {
     for (long start : new long[] {Long.MAX_VALUE, 4, 3, 3, 3}) {
       stream.create(creation("a", start));
