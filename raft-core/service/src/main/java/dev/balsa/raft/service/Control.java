@@ -299,7 +299,7 @@ final class Control implements MachineControl {
   }
 
   Codec<?> commands() {
-    return machine.commands;
+    return machine.commandCodec();
   }
 
   @Override

@@ -61,7 +61,7 @@ public final class TypedGroup<C, R, M extends TypedMachine<C, R>> {
           "group %s does not run this %s on this member; pass the object that the node was started with"
               .formatted(node.group(), machine.getClass().getName()));
     }
-    return new TypedGroup<>(node, machine, TypedClient.of(machine.commands, node));
+    return new TypedGroup<>(node, machine, TypedClient.of(machine.commandCodec(), node));
   }
 
   /**

@@ -39,7 +39,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
   /** A batch is being applied, or has failed and left a part of its changes. */
   boolean hasUnfinishedBatch;
 
-  final Codec<C> commands;
+  private final Codec<C> commands;
   private final Codec<R> storedResults;
   private long entryIndex;
 
@@ -155,6 +155,10 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
    */
   protected final long currentMachineCallNumber() {
     return control.calls;
+  }
+
+  final Codec<C> commandCodec() {
+    return commands;
   }
 
   /**
