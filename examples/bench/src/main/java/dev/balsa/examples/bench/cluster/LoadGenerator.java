@@ -4,6 +4,7 @@ package dev.balsa.examples.bench.cluster;
 import com.google.protobuf.ByteString;
 import dev.balsa.examples.bench.measure.BenchException;
 import dev.balsa.examples.bench.measure.Measurement;
+import dev.balsa.examples.kv.probe.CallStatus;
 import dev.balsa.examples.kv.proto.KVGrpc;
 import dev.balsa.examples.kv.proto.RangeRequest;
 import dev.balsa.examples.kv.proto.WatchGrpc;
@@ -271,7 +272,7 @@ public final class LoadGenerator implements AutoCloseable {
   }
 
   private static String describe(Throwable failure) {
-    Status status = Status.fromThrowable(failure);
+    Status status = CallStatus.of(failure);
     Throwable cause = status.getCause();
     String text = status.getCode() + ": " + status.getDescription();
     return cause == null || cause.getMessage() == null ? text : text + ": " + cause.getMessage();

@@ -252,7 +252,7 @@ public final class Probe {
         return null;
       } catch (StatusRuntimeException e) {
         problem = target + ": " + reason(e);
-        if (!UNSETTLED.contains(e.getStatus().getCode())) {
+        if (!UNSETTLED.contains(CallStatus.of(e).getCode())) {
           break;
         }
       } finally {

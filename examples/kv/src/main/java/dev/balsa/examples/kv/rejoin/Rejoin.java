@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.rejoin;
 
+import dev.balsa.examples.kv.probe.CallStatus;
 import dev.balsa.examples.kv.proto.Member;
 import dev.balsa.examples.kv.proto.MemberAddResponse;
 import dev.balsa.examples.kv.proto.StatusResponse;
@@ -243,7 +244,7 @@ final class Rejoin {
       try {
         return step.take();
       } catch (StatusRuntimeException e) {
-        if (e.getStatus().getCode() != Status.Code.UNAVAILABLE || attempt == ATTEMPTS) {
+        if (CallStatus.of(e).getCode() != Status.Code.UNAVAILABLE || attempt == ATTEMPTS) {
           throw e;
         }
       }

@@ -3,6 +3,7 @@ package dev.balsa.raft.harness.kv;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
+import dev.balsa.examples.kv.probe.CallStatus;
 import dev.balsa.examples.kv.proto.AuthEnableRequest;
 import dev.balsa.examples.kv.proto.AuthGrpc;
 import dev.balsa.examples.kv.proto.AuthRoleAddRequest;
@@ -100,7 +101,7 @@ final class Users {
         call.run();
         return;
       } catch (StatusRuntimeException e) {
-        if (e.getStatus().getCode() != Status.Code.UNAVAILABLE) {
+        if (CallStatus.of(e).getCode() != Status.Code.UNAVAILABLE) {
           throw e;
         }
         Member.pause();
