@@ -67,6 +67,16 @@ public interface StateMachine<R> {
     return Optional.empty();
   }
 
+  /**
+   * Whether this machine may apply bytes that are not the entries of a typed machine; true by
+   * default, and false for a typed machine. A wrapper without commands of its own returns the
+   * wrapped machine's answer. The node then refuses all bytes that the typed machine cannot decode.
+   * Called once when the group starts, on any thread.
+   */
+  default boolean acceptsRawCommands() {
+    return true;
+  }
+
   /** A state to be written out. */
   interface Snapshot {
     /** Writes the state; called once, off the apply thread. May close the stream. */

@@ -303,7 +303,10 @@ final class Control implements MachineControl {
   }
 
   @Override
-  public Optional<RuntimeException> rejectionOf(byte[] entry) {
+  public Optional<RuntimeException> rejectionOf(byte[] entry, boolean acceptsRawCommands) {
+    if (acceptsRawCommands && DecodeCheck.isForWrapper(entry, commands())) {
+      return Optional.empty();
+    }
     return Optional.ofNullable(DecodeCheck.rejectionOf(entry, this));
   }
 

@@ -88,6 +88,14 @@ final class DecodeCheck {
     }
   }
 
+  /**
+   * Whether these bytes can only be a wrapper's own command. A typed command without its header is
+   * not: the wrapper would pass it on, and it would halt every member.
+   */
+  static boolean isForWrapper(byte[] bytes, Codec<?> commands) {
+    return !decodes(Operation.CODEC, bytes) && !decodes(commands, bytes);
+  }
+
   /** Why the bytes of a call such as {@link RaftNode#propose} must not be proposed, or null. */
   static @Nullable RejectedException rejectionOf(byte[] entry, Control control) {
     try {

@@ -171,6 +171,11 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
   }
 
   @Override
+  public final boolean acceptsRawCommands() {
+    return false;
+  }
+
+  @Override
   public final Optional<MachineControl> machineControl() {
     // The host calls this first. A class proxy is created without a constructor.
     if (control == null) {

@@ -63,6 +63,11 @@ final class TwinFeed {
       }
 
       @Override
+      public boolean acceptsRawCommands() {
+        return machine.acceptsRawCommands();
+      }
+
+      @Override
       public Optional<MachineControl> machineControl() {
         return machine.machineControl();
       }

@@ -213,6 +213,11 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
   }
 
   @Override
+  public boolean acceptsRawCommands() {
+    return delegate.acceptsRawCommands();
+  }
+
+  @Override
   public Optional<MachineControl> machineControl() {
     return delegate.machineControl();
   }

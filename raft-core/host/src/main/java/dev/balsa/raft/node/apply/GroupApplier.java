@@ -233,6 +233,11 @@ public final class GroupApplier<R> {
     return machine.machineControl().orElse(null);
   }
 
+  /** For any thread. */
+  public boolean acceptsRawCommands() {
+    return machine.acceptsRawCommands();
+  }
+
   /** Null unless the machine is typed. For any thread. */
   public EntrySkipper skipper() {
     return machine.machineControl().flatMap(MachineControl::skipper).orElse(null);

@@ -61,6 +61,8 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 public final class GroupFeatures<R> {
   public final @Nullable MachineControl control;
+
+  public final boolean acceptsRawCommands;
   public final @Nullable MemberPolls polls;
   public final @Nullable MigrationPolls migrationPolls;
   public final @Nullable EntrySkips skips;
@@ -102,6 +104,7 @@ public final class GroupFeatures<R> {
     this.snapshots = new GroupSnapshots(context, loop, core, applier, host.log());
     this.status = new GroupStatus(context, core, snapshots::allFailures);
     this.control = applier.control();
+    this.acceptsRawCommands = applier.acceptsRawCommands();
     CheckControl checked = control == null ? null : control.checks().orElse(null);
     this.odd = new OddReplicas(context, loop, core, status::last, checked);
     snapshots.supply().allowWhile(odd::maySupply);
