@@ -5,18 +5,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.simulator.lint.CallScan;
 import dev.balsa.raft.simulator.lint.Warnings;
+import java.text.SimpleDateFormat;
 import java.time.Clock;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.time.LocalDate;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeFormatterBuilder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Random;
+import java.util.Scanner;
+import java.util.TimeZone;
 import java.util.UUID;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
@@ -185,15 +190,111 @@ class CallScanTest {
         .containsExactly("CallScanTest.followsWhatIsInjected calls System.nanoTime");
   }
 
+  static class Dated extends Desk.Expiring {
+    Clock clock = Clock.fixed(Instant.EPOCH, ZoneOffset.UTC);
+
+    @Override
+    long nextNumber() {
+      return LocalDate.now(clock).toEpochDay();
+    }
+  }
+
+  @Test
+  void ignoresAClockThatTheMachineDerivesItself() {
+    class Adapting extends Desk.Expiring {
+      final InstantSource time = this::now;
+
+      @Override
+      long nextNumber() {
+        return time.millis();
+      }
+    }
+    assertThat(scan(new Dated())).isEmpty();
+    assertThat(scan(new Adapting())).isEmpty();
+  }
+
+  @Test
+  void aFixedClockHidesNoOtherClock() {
+    class Given extends Dated {
+      Given(Clock given) {
+        clock = given;
+      }
+    }
+    class Creating extends Dated {
+      @Override
+      public void onTime(Instant now) {
+        tickets = InstantSource.system().millis();
+      }
+    }
+    Dated assigned = new Dated();
+    assigned.clock = Clock.systemUTC();
+
+    assertThat(scan(assigned)).containsExactly("Dated.nextNumber calls LocalDate.now");
+    assertThat(scan(new Given(new Dated().clock)))
+        .containsExactly("Dated.nextNumber calls LocalDate.now");
+    assertThat(scan(new Creating())).containsExactly("Creating.onTime calls InstantSource.system");
+  }
+
+  enum Source {
+    LOCAL(System.nanoTime());
+
+    final long start;
+
+    Source(long start) {
+      this.start = start;
+    }
+
+    long start() {
+      return start;
+    }
+  }
+
+  static class Hidden extends Desk {
+    static final ThreadLocal<Random> RANDOM =
+        new ThreadLocal<>() {
+          @Override
+          protected Random initialValue() {
+            return new Random();
+          }
+        };
+
+    final List<Source> sources = new ArrayList<>();
+
+    @Override
+    long nextNumber() {
+      return List.of(
+              RANDOM.get(),
+              sources.get(0).start(),
+              "%.1f%s".formatted(0.5, "%"),
+              String.format("%.1f %s", 0.5, String.format("(%s)", tickets)),
+              new DateTimeFormatterBuilder().appendPattern("MMM").toFormatter())
+          .size();
+    }
+  }
+
+  @Test
+  void followsOverridesEnumConstantsAndNestedFormats() {
+    assertThat(scan(new Hidden()))
+        .containsExactlyInAnyOrder(
+            "Hidden.initialValue calls new Random",
+            "the initializer of Source calls System.nanoTime",
+            "Hidden.nextNumber calls String.formatted",
+            "Hidden.nextNumber calls String.format",
+            "Hidden.nextNumber calls DateTimeFormatterBuilder.toFormatter");
+  }
+
   static class Healthy extends Direct {
     @Override
     long nextNumber() {
       LoggerFactory.getLogger(Healthy.class).info("at {}", now());
+      new SimpleDateFormat("MMM", Locale.ROOT).setTimeZone(TimeZone.getTimeZone("UTC"));
       return List.of(
               new Random(tickets),
+              new Scanner("1").useLocale(Locale.ROOT).nextDouble(),
+              new DateTimeFormatterBuilder().appendPattern("yyyyMMdd_HH'h'Z").toFormatter(),
               "i".toUpperCase(Locale.ROOT),
               "%s of %s".formatted(tickets, "all"),
-              String.format(Locale.ROOT, "%s", 1),
+              String.format(Locale.ROOT, "%d", 1),
               DateTimeFormatter.ofPattern("yyyy-MM-dd"))
           .size();
     }

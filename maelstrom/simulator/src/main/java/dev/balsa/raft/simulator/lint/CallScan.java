@@ -7,7 +7,12 @@ import dev.balsa.raft.simulator.lint.ClassFile.Target;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.invoke.MethodType;
+import java.lang.reflect.Field;
 import java.lang.reflect.RecordComponent;
+import java.time.Clock;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -39,6 +44,11 @@ public final class CallScan {
       Pattern.compile(
           "apply\\(Ljava/lang/Object;J\\).*|(onTime|nextDeadline|state|restoreState|canonicalState|migrations|aroundCommand)\\(.*");
 
+  private static final Class<?> FIXED_CLOCK = Clock.fixed(Instant.EPOCH, ZoneOffset.UTC).getClass();
+
+  /** Their methods, such as toString, usually serve only logs. */
+  private static final Set<Class<?>> ROOT_CLASSES = Set.of(Object.class, Record.class, Enum.class);
+
   private record Site(Class<?> type, String signature) {}
 
   private final Class<?> machine;
@@ -50,6 +60,10 @@ public final class CallScan {
   private final Set<Site> reached = new LinkedHashSet<>();
   private final Deque<Site> pending = new ArrayDeque<>();
   private final List<Warning> zoneWarnings = new ArrayList<>();
+  private final List<Warning> clockObjectWarnings = new ArrayList<>();
+
+  /** Whether reached code creates a fixed clock, or one whose own code is scanned. */
+  private boolean createsClock;
 
   /** A machine that calls {@code allowJdbcDates} starts only if the default zone is UTC. */
   private boolean isZoneEnforced;
@@ -80,7 +94,8 @@ public final class CallScan {
         }
       }
     }
-    for (Class<?> held : userCode.classesHeldBy(instance)) {
+    Set<Class<?>> heldClasses = userCode.classesHeldBy(instance);
+    for (Class<?> held : heldClasses) {
       if (held.isHidden()) {
         followInjectedLambda(held);
       } else {
@@ -95,6 +110,23 @@ public final class CallScan {
     if (!isZoneEnforced) {
       zoneWarnings.forEach(warnings::add);
     }
+    // A system clock that reached code creates is reported there.
+    if (!createsClock || receivesClock(heldClasses)) {
+      clockObjectWarnings.forEach(warnings::add);
+    }
+  }
+
+  /** A constructor that gets a fixed clock in a test probably gets the system's in production. */
+  private boolean receivesClock(Set<Class<?>> heldClasses) {
+    return heldClasses.stream()
+            .anyMatch(type -> isClock(type) && type != FIXED_CLOCK && !userCode.contains(type))
+        || Arrays.stream(machine.getDeclaredConstructors())
+            .flatMap(constructor -> Arrays.stream(constructor.getParameterTypes()))
+            .anyMatch(CallScan::isClock);
+  }
+
+  private static boolean isClock(Class<?> type) {
+    return InstantSource.class.isAssignableFrom(type);
   }
 
   private void follow(Class<?> type, Method method, Call call) {
@@ -110,6 +142,9 @@ public final class CallScan {
     if (owner == null || owner == Object.class) {
       return;
     }
+    createsClock |=
+        (isClock(owner) && target.name().matches("fixed|<init>"))
+            || target.lambdaType().equals(InstantSource.class.getName());
     if (target.name().equals(ClassFile.READ)) {
       followField(owner, target.descriptor());
     } else if (target.isVirtual()) {
@@ -153,6 +188,12 @@ public final class CallScan {
     if (type.isSealed()) {
       Arrays.stream(type.getPermittedSubclasses()).forEach(this::instantiate);
     }
+    if (type.isEnum()) {
+      // A command can carry a constant that no code names.
+      Arrays.stream(type.getFields())
+          .filter(Field::isEnumConstant)
+          .forEach(constant -> followField(type, constant.getName()));
+    }
     if (type.isRecord()) {
       // Each member runs the canonical constructor when it decodes the record.
       Class<?>[] components =
@@ -164,10 +205,10 @@ public final class CallScan {
     reachCallbacks(type);
   }
 
-  /** A library may call what implements its interfaces, as a sort calls a comparator. */
+  /** A library may call what overrides its methods, as a sort calls a comparator. */
   private void reachCallbacks(Class<?> type) {
     for (Class<?> parent : supertypes(type)) {
-      if (parent.isInterface()
+      if (!ROOT_CLASSES.contains(parent)
           && !userCode.contains(parent)
           && !AutoCloseable.class.isAssignableFrom(parent)) {
         for (var method : parent.getDeclaredMethods()) {
@@ -280,7 +321,12 @@ public final class CallScan {
     String callee = display(call.target().owner(), call.target().name());
     String place =
         file(type).orElseThrow().sourceFile() + (call.line() == 0 ? "" : ":" + call.line());
-    Consumer<Warning> sink = input == LocalInput.ZONE ? zoneWarnings::add : warnings::add;
+    Consumer<Warning> sink =
+        switch (input) {
+          case ZONE -> zoneWarnings::add;
+          case CLOCK_OBJECT -> clockObjectWarnings::add;
+          default -> warnings::add;
+        };
     sink.accept(
         new Warning(
             caller + " calls " + callee,

@@ -32,8 +32,14 @@ final class ClassFile {
     }
   }
 
-  /** {@code line} is 0 if unknown. {@code lastString} is the string constant loaded last. */
-  record Call(Target target, int line, String lastString) {}
+  /**
+   * One instruction's use of a target.
+   *
+   * @param offset in the method's code; it distinguishes equal calls on one line
+   * @param line 0 if unknown
+   * @param stringsBefore how many of the method's strings are loaded before it
+   */
+  record Call(Target target, int offset, int line, int stringsBefore) {}
 
   /** A method that has code, with the string constants that it loads. */
   record Method(String name, List<Call> calls, List<String> strings, boolean hasLocals) {}
@@ -154,7 +160,6 @@ final class ClassFile {
     in.skipNBytes(8L * in.readUnsignedShort()); // exception handlers
     Map<Integer, Integer> lines = readLines(table(readAttributes(in), "LineNumberTable"));
     Method method = new Method(name, new ArrayList<>(), new ArrayList<>(), hasLocals);
-    String lastString = "";
     int line = 0;
     for (int at = 0; at < code.limit(); at += Bytecode.length(code, at)) {
       line = lines.getOrDefault(at, line);
@@ -162,12 +167,11 @@ final class ClassFile {
       if (opcode == Bytecode.LDC || opcode == Bytecode.LDC_W) {
         Constant loaded = pool[Bytecode.poolIndex(code, at)];
         if (loaded.tag == STRING) {
-          lastString = text(loaded.first);
-          method.strings.add(lastString);
+          method.strings.add(text(loaded.first));
         }
       } else if (opcode >= Bytecode.GETSTATIC && opcode <= Bytecode.INVOKEDYNAMIC) {
         for (Target target : targets(opcode, pool[Bytecode.poolIndex(code, at)])) {
-          method.calls.add(new Call(target, line, lastString));
+          method.calls.add(new Call(target, at, line, method.strings.size()));
         }
       }
     }

@@ -4,7 +4,6 @@ package dev.balsa.raft.simulator.lint;
 import dev.balsa.raft.simulator.lint.ClassFile.Call;
 import dev.balsa.raft.simulator.lint.ClassFile.Method;
 import java.util.Arrays;
-import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
@@ -13,18 +12,26 @@ import org.jspecify.annotations.Nullable;
 /** The JDK's methods whose results differ between members, or between a run and its replay. */
 @NullMarked
 enum LocalInput {
+  /** It comes first, because the patterns of {@link #CLOCK} match some of its calls too. */
+  CLOCK_OBJECT(
+      "A system clock differs between members, and at each replay. Implement Timed, and use its now(), or Clock.fixed(now(), zone).",
+      "java.time.*.now(Ljava/time/Clock;)",
+      "java.time.*.dateNow(Ljava/time/Clock;)",
+      "java.time.Clock.instant()",
+      "java.time.Clock.millis()",
+      "java.time.InstantSource.instant()",
+      "java.time.InstantSource.millis()"),
   CLOCK(
       "The local clock differs between members, and at each replay. Implement Timed, and use its now().",
       "java.lang.System.currentTimeMillis()",
       "java.lang.System.nanoTime()",
+      "java.lang.management.RuntimeMXBean.getStartTime()",
+      "java.lang.management.RuntimeMXBean.getUptime()",
       "java.time.*.now(*)",
       "java.time.*.dateNow(*)",
       "java.time.Clock.system*",
-      "java.time.Clock.tick*",
-      "java.time.Clock.instant()",
-      "java.time.Clock.millis()",
-      "java.time.InstantSource.instant()",
-      "java.time.InstantSource.millis()",
+      "java.time.Clock.tick*(Ljava/time/ZoneId;)",
+      "java.time.InstantSource.system()",
       "java.util.Date.<init>()",
       "java.util.*Calendar.getInstance(*)",
       "java.util.GregorianCalendar.<init>()",
@@ -33,6 +40,7 @@ enum LocalInput {
       "Each member draws another value. Put it into the command, or derive it from the log index.",
       "java.lang.*Math.random()",
       "java.lang.System.identityHashCode(*)",
+      "java.security.KeyPairGenerator.gen*KeyPair()",
       "java.security.SecureRandom.*",
       "java.util.*Random.<init>()",
       "java.util.Collections.shuffle(Ljava/util/List;)",
@@ -41,9 +49,12 @@ enum LocalInput {
       "java.util.random.RandomGenerator.getDefault()",
       "java.util.random.RandomGenerator*Generator.of(*)",
       "java.util.random.RandomGenerator.of(*)",
-      "java.util.random.RandomGeneratorFactory.create()"),
+      "java.util.random.RandomGeneratorFactory.create()",
+      "javax.crypto.KeyGenerator.generateKey()"),
   LOCALE(
       "The default locale can differ between members. Pass a fixed one, such as Locale.ROOT.",
+      "java.io.PrintWriter.format(Ljava/lang/String;*)",
+      "java.io.PrintWriter.printf(Ljava/lang/String;*)",
       "java.lang.String.to*Case()",
       "java.lang.String.format(Ljava/lang/String;*)",
       "java.lang.String.formatted(*)",
@@ -55,11 +66,16 @@ enum LocalInput {
       "java.text.MessageFormat.format(Ljava/lang/String;*)",
       "java.time.format.DateTimeFormatter.ofLocalized*",
       "java.time.format.DateTimeFormatter.ofPattern(Ljava/lang/String;)",
+      "java.time.format.DateTimeFormatterBuilder.toFormatter()",
       "java.util.Currency.getDisplayName()",
       "java.util.Currency.getSymbol()",
       "java.util.Formatter.<init>()",
+      "java.util.Formatter.<init>(Ljava/lang/Appendable;)",
       "java.util.Locale.getDefault(*)",
-      "java.util.ResourceBundle.getBundle(Ljava/lang/String;)"),
+      "java.util.ResourceBundle.getBundle(Ljava/lang/String;)",
+      "java.util.Scanner.nextBigDecimal()",
+      "java.util.Scanner.nextDouble()",
+      "java.util.Scanner.nextFloat()"),
   ZONE(
       "The default time zone can differ between members. Use java.time with a fixed one, such as ZoneOffset.UTC.",
       "java.sql.Date.valueOf(*)",
@@ -67,9 +83,14 @@ enum LocalInput {
       "java.sql.*.toLocal*",
       "java.sql.Date.toString()",
       "java.sql.Time*.toString()",
+      "java.sql.Time*.getDa*()",
+      "java.sql.Time*.getHours()",
+      "java.sql.Time*.getM*()",
+      "java.sql.Time*.getYear()",
       "java.text.DateFormat.get*Instance(*)",
       "java.text.SimpleDateFormat.<init>(*)",
       "java.time.Zone*.systemDefault()",
+      "java.util.Calendar$Builder.build()",
       "java.util.Date.<init>(I*)",
       "java.util.Date.getDa*()",
       "java.util.Date.getHours()",
@@ -78,13 +99,6 @@ enum LocalInput {
       "java.util.Date.toString()",
       "java.util.GregorianCalendar.<init>(I*)",
       "java.util.TimeZone.getDefault()");
-
-  /** Numbers, dates and upper case depend on the locale; %s and %x do not. */
-  private static final Pattern LOCALIZED_CONVERSION =
-      Pattern.compile("%[-#+ ,(<$.\\d]*[deEfgGtTSC]");
-
-  /** A date pattern without names and weeks, such as yyyy-MM-dd. */
-  private static final Pattern NUMERIC_DATE = Pattern.compile("(?!.*MMM)([yuMdHmsSXx]|'T'|\\W)+");
 
   final String advice;
   private final Pattern calls;
@@ -105,28 +119,9 @@ enum LocalInput {
     String text = call.target().owner() + "." + signature.substring(0, signature.indexOf(')') + 1);
     for (LocalInput input : values()) {
       if (input.calls.matcher(text).matches()) {
-        return isHarmlessFormat(call, caller) ? null : input;
+        return HarmlessCalls.includes(call, caller) ? null : input;
       }
     }
     return null;
-  }
-
-  private static boolean isHarmlessFormat(Call call, Method caller) {
-    if (call.target().owner().endsWith(".DateTimeFormatter")) {
-      return NUMERIC_DATE.matcher(call.lastString()).matches()
-          || caller.calls().stream().anyMatch(other -> other.target().name().equals("withLocale"));
-    }
-    if (call.target().owner().equals("java.lang.String")
-        && call.target().name().startsWith("format")) {
-      // Arguments are loaded after the format. If one is a string, any format of the method counts.
-      List<String> formats =
-          call.lastString().contains("%")
-              ? List.of(call.lastString())
-              : caller.strings().stream().filter(text -> text.contains("%")).toList();
-      return !formats.isEmpty()
-          && formats.stream()
-              .noneMatch(text -> LOCALIZED_CONVERSION.matcher(text.replace("%%", "")).find());
-    }
-    return false;
   }
 }

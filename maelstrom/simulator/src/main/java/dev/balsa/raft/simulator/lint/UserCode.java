@@ -4,6 +4,7 @@ package dev.balsa.raft.simulator.lint;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.security.CodeSource;
+import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Collections;
@@ -49,7 +50,10 @@ final class UserCode {
     return location.endsWith("/") || locations.contains(location) || domains.contains(domain(type));
   }
 
-  /** The user's classes among the objects that this one holds, such as an injected helper. */
+  /**
+   * The user's classes and the clocks among the objects that this one holds, such as an injected
+   * helper.
+   */
   Set<Class<?>> classesHeldBy(Object root) {
     Set<Class<?>> classes = new LinkedHashSet<>();
     Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -62,6 +66,8 @@ final class UserCode {
       if (contains(object.getClass())) {
         classes.add(object.getClass());
         addFields(object, pending);
+      } else if (object instanceof InstantSource) {
+        classes.add(object.getClass());
       } else if (isPlatform(object.getClass())) {
         Object content = object instanceof Map<?, ?> map ? map.values() : object;
         if (content instanceof Collection<?> elements) {
