@@ -88,6 +88,27 @@ class ShrinkingTest {
   }
 
   @Test
+  void searchDoesNotUseUpAGeneratorBeforeTheSeeds() {
+    class Bounded extends Desk {
+      @Override
+      protected Ticket apply(Command command, long index) {
+        tickets = Objects.checkIndex(Integer.parseInt(((Join) command).name()), 300);
+        return new Ticket(tickets);
+      }
+    }
+    AtomicInteger ids = new AtomicInteger();
+    var simulation =
+        Simulation.of(
+                Bounded::new, Desk.COMMANDS, chance -> new Desk.Join("" + ids.incrementAndGet()))
+            .faults(Faults.none())
+            .duration(Duration.ofMillis(200))
+            .seeds(1);
+
+    assertThat(simulation.check().warnings()).singleElement().asString().contains("Join[name=300]");
+    assertThat(failureOf(simulation.failOnWarnings())).startsWith("the machine fails without");
+  }
+
+  @Test
   void invariantIsCheckedAfterEachCommandAlsoInACluster() {
     var simulation = of(Desk::new).invariant("two wait", desk -> desk.waiting.size() <= 2);
 

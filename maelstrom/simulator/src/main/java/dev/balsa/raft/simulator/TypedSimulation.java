@@ -22,6 +22,7 @@ import dev.balsa.raft.simulator.time.Payloads;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -205,8 +206,9 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
    *   <li>The machine's code reads a clock, random numbers, or the default locale or time zone.
    *   <li>A command changes the state, and is then rejected.
    *   <li>A type of command is always rejected, or no command changes the state.
-   *   <li>All seeds pass, but the search on the machine alone fails. If the machine throws, or with
-   *       an {@link #invariant}, that is always a failure.
+   *   <li>All seeds pass, but the search on the machine alone fails. That is always a failure with
+   *       an {@link #invariant}, or if the machine throws and the generator has no state of its
+   *       own.
    * </ul>
    */
   public TypedSimulation<C, R, M> failOnWarnings() {
@@ -348,8 +350,17 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
             codec,
             random -> generator.apply(new Chance(random)),
             older == null ? 0 : older.version());
-    Warning finding = runSearch(search);
-    SimulationReport report = checkSeeds(outcomes);
+    Warning finding;
+    SimulationReport report;
+    if (isStrict() || isGeneratorRepeatable()) {
+      finding = runSearch(search, /* failsIfThrown= */ true);
+      report = checkSeeds(outcomes);
+    } else {
+      // The search could use up the generator's list, or take its counter out of the machine's
+      // range.
+      report = checkSeeds(outcomes);
+      finding = runSearch(search, /* failsIfThrown= */ false);
+    }
     if (finding == null) {
       outcomes.warnOfRejectedTypes(search.outcomes(), warnings);
     } else {
@@ -358,19 +369,37 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
     return report;
   }
 
+  /** Any other test may have been written for a release without the search. */
+  private boolean isStrict() {
+    return warnings.areFatal() || !invariants.isEmpty();
+  }
+
+  /** Whether the generator's commands follow from its argument alone. */
+  private boolean isGeneratorRepeatable() {
+    Chance one = Chance.ofSeed(0);
+    Chance other = Chance.ofSeed(0);
+    for (int i = 0; i < SAMPLED_COMMANDS; i++) {
+      if (!Arrays.equals(
+          codec.encode(generator.apply(one)), codec.encode(generator.apply(other)))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   /**
-   * An exception from the machine always fails the test, because it would halt a real group. Any
-   * other finding is returned as a warning if the test may have been written for an earlier
-   * release.
+   * Throws a finding in a strict test, and otherwise returns it as a warning.
+   *
+   * @param failsIfThrown whether an exception from the machine, which would halt a real group,
+   *     fails any test
    */
-  private @Nullable Warning runSearch(Search<C, R, M> search) {
-    boolean isStrict = warnings.areFatal() || !invariants.isEmpty();
+  private @Nullable Warning runSearch(Search<C, R, M> search, boolean failsIfThrown) {
     String name = "the search without faults fails";
     Counterexample found;
     try {
       found = search.run(settings.firstSeed());
     } catch (RuntimeException | AssertionError e) {
-      if (isStrict) {
+      if (isStrict()) {
         throw e;
       }
       return new Warning(name, Verdict.summary(Verdict.describe(e)));
@@ -378,7 +407,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
     if (found == null) {
       return null;
     }
-    if (isStrict || found.hasThrown()) {
+    if (isStrict() || (failsIfThrown && found.hasThrown())) {
       throw SimulationFailure.ofSearch(settings.firstSeed(), found);
     }
     return new Warning(name, found.summary());
