@@ -10,6 +10,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -22,16 +23,18 @@ import org.jspecify.annotations.Nullable;
 public final class MachineConnection {
   private final Backend backend;
   private final Transaction transaction;
+  private final AtomicBoolean hasProxyAsked;
   private final Connection connection = Proxies.of(Connection.class, this::onConnection);
 
   /** Does not call the backend yet. */
   public MachineConnection(Backend backend) {
-    this(backend, /* isShared= */ true);
+    this(backend, /* isShared= */ true, new AtomicBoolean());
   }
 
-  private MachineConnection(Backend backend, boolean isShared) {
+  private MachineConnection(Backend backend, boolean isShared, AtomicBoolean hasProxyAsked) {
+    this.hasProxyAsked = hasProxyAsked;
     this.backend = backend;
-    this.transaction = new Transaction(backend, isShared);
+    this.transaction = new Transaction(backend, isShared, hasProxyAsked);
   }
 
   /** Always the same object. */
@@ -50,7 +53,8 @@ public final class MachineConnection {
             switch (method.getName()) {
               case "getConnection" ->
                   backend.isInCall()
-                      ? new MachineConnection(backend, /* isShared= */ false).connection
+                      ? new MachineConnection(backend, /* isShared= */ false, hasProxyAsked)
+                          .connection
                       : connection;
               case "getLoginTimeout" -> 0;
               case "getLogWriter", "setLogWriter", "setLoginTimeout" -> null;
@@ -62,10 +66,14 @@ public final class MachineConnection {
     String schema = backend.isH2() ? "PUBLIC" : null;
     return switch (method.getName()) {
       case "createStatement" ->
-          new MachineStatement(backend, connection, null, null).as(Statement.class);
+          new MachineStatement(backend, connection, transaction, null, null).as(Statement.class);
       case "prepareStatement" ->
           new MachineStatement(
-                  backend, connection, (String) arguments[0], MachineStatement.keysIn(arguments))
+                  backend,
+                  connection,
+                  transaction,
+                  (String) arguments[0],
+                  MachineStatement.keysIn(arguments))
               .as(PreparedStatement.class);
       case "getAutoCommit",
           "setAutoCommit",
@@ -126,7 +134,11 @@ public final class MachineConnection {
         "transactions of SQL libraries need feature level 6. Until then, commit and rollback reject their command, and JDBI's useTransaction undoes nothing; upgrade all members, and run 'balsa-admin raise-level'");
     return switch (method.getName()) {
       case "getAutoCommit" -> transaction.isAutoCommitBelowLevelSix();
-      case "setAutoCommit" -> requireNoChange(method, arguments[0].equals(false));
+      case "setAutoCommit" -> {
+        requireNoChange(method, arguments[0].equals(false));
+        transaction.leaveOffBelowLevelSix();
+        yield null;
+      }
       // A caller that ignored a failed rollback would keep writes that it meant to undo.
       default ->
           throw backend.refuse(

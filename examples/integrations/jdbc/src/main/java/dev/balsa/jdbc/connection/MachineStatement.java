@@ -30,6 +30,7 @@ final class MachineStatement {
 
   private final Backend backend;
   private final Connection connection;
+  private final Transaction transaction;
   private final @Nullable String preparedText;
   private final @Nullable Object preparedKeys;
   private final NavigableMap<Integer, @Nullable Object> parameters = new TreeMap<>();
@@ -42,10 +43,15 @@ final class MachineStatement {
   private boolean isClosed;
 
   MachineStatement(
-      Backend backend, Connection connection, @Nullable String text, @Nullable Object keys)
+      Backend backend,
+      Connection connection,
+      Transaction transaction,
+      @Nullable String text,
+      @Nullable Object keys)
       throws SQLException {
     this.backend = backend;
     this.connection = connection;
+    this.transaction = transaction;
     this.preparedText = text;
     this.preparedKeys = keys;
     this.call = backend.requireCall();
@@ -147,10 +153,20 @@ final class MachineStatement {
   private Result execute(Object[] arguments) throws SQLException {
     Object keys = arguments.length == 0 ? preparedKeys : keysIn(arguments);
     setResult(NO_RESULT);
-    setResult(
-        backend.execute(
-            textOf(arguments), values(), keys, maxRows > 0 ? maxRows : Integer.MAX_VALUE));
+    setResult(run(textOf(arguments), values(), keys, maxRows > 0 ? maxRows : Integer.MAX_VALUE));
     return result;
+  }
+
+  private Result run(String text, @Nullable Object[] values, @Nullable Object keys, int limit)
+      throws SQLException {
+    long earlierWrites = backend.writesInCall();
+    try {
+      return backend.execute(text, values, keys, limit);
+    } finally {
+      if (backend.writesInCall() > earlierWrites) {
+        transaction.onWrite(); // also after a violation, which the library answers with a rollback
+      }
+    }
   }
 
   private void setResult(Result next) throws SQLException {
@@ -182,7 +198,7 @@ final class MachineStatement {
     List<Rows> keys = new ArrayList<>();
     for (int i = 0; i < counts.length; i++) {
       Batched next = due.get(i);
-      Result one = backend.execute(next.text, next.parameters, preparedKeys, Integer.MAX_VALUE);
+      Result one = run(next.text, next.parameters, preparedKeys, Integer.MAX_VALUE);
       counts[i] = Math.max(0, one.count());
       keys.add(one.keys());
     }

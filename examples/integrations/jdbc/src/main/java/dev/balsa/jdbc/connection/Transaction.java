@@ -2,25 +2,35 @@
 package dev.balsa.jdbc.connection;
 
 import java.sql.SQLException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.NullMarked;
 
 /**
  * The transaction that a library sees on one connection. It never reaches the database, whose own
  * transaction holds whole commands. It only finds out whether a rollback concerns any write.
  *
- * <p><b>Threads.</b> Only the one on which Balsa is calling the machine.
+ * <p><b>Threads.</b> Only the one on which Balsa is calling the machine, except for the two methods
+ * for levels below 6.
  */
 @NullMarked
 final class Transaction {
   private static final String KEPT_SESSION =
-      "a SQL library uses a connection on which an earlier call left auto-commit off, so it may skip a rollback; open and close each session or handle within one call";
+      "a SQL library uses a connection on which an earlier call left auto-commit off, so members can differ after a restart; open and close each session or handle within one call";
+  private static final String LAZY_PROXY =
+      "a LazyConnectionDataSourceProxy hides the start of a transaction, so JDBI's useTransaction undoes nothing, and a rollback also counts the call's earlier writes; remove the proxy";
 
   private final Backend backend;
 
   /** Whether all of the machine's code uses this connection, instead of one session. */
   private final boolean isShared;
 
+  /**
+   * Whether a lazy proxy has asked any of the machine's connections, possibly on another thread.
+   */
+  private final AtomicBoolean hasProxyAsked;
+
   private long call = -1;
+  private long lastWritingCall = -1;
   private boolean isAutoCommit = true;
 
   /** How many writes of the current call precede this transaction. */
@@ -29,33 +39,89 @@ final class Transaction {
   /** Whether the library may rely on auto-commit being off. Outlasts the call. */
   private boolean isLeftOff;
 
-  Transaction(Backend backend, boolean isShared) {
+  /**
+   * Whether JDBI has opened its handle below level 6. Like one from the machine's constructor, that
+   * handle never turns auto-commit off to begin a transaction. Outlasts the call.
+   */
+  private boolean hasEarlyHandle;
+
+  private boolean isInJdbiCallback;
+
+  Transaction(Backend backend, boolean isShared, AtomicBoolean hasProxyAsked) {
+    this.hasProxyAsked = hasProxyAsked;
     this.isShared = isShared;
     this.backend = backend;
   }
 
   boolean isAutoCommit() throws SQLException {
     forgetEarlierCall();
-    if (isAutoCommit && isLeftOff) {
-      // MyBatis would now skip its rollback, but not on a member whose session is new.
-      if (!isShared && backend.writesInCall() > earlierWrites) {
-        throw backend.halt("cannot continue a transaction", KEPT_SESSION);
-      }
+    AutoCommitCaller caller = findCaller();
+    if (!isAutoCommit) {
+      return false;
+    }
+    // Another member's proxy may have asked below level 6, where the answer must stay false. The
+    // proxy repeats that answer to a new JDBI handle, so a handle that stays open needs it too.
+    if (caller == AutoCommitCaller.LAZY_PROXY
+        || (hasProxyAsked.get() && caller.isJdbiOnLazyProxy())) {
+      backend.warnOnce(LAZY_PROXY);
+      return false;
+    }
+    if (isLeftOff) {
       backend.warnOnce(KEPT_SESSION);
     }
-    return isAutoCommit;
+    // A new session has turned auto-commit off in this call, so an older one must find it off too.
+    // Only its own write proves that a new session would also have something to roll back.
+    if (caller == AutoCommitCaller.MYBATIS_END
+        || (caller == AutoCommitCaller.MYBATIS_ROLLBACK && lastWritingCall == call)) {
+      return false;
+    }
+    // The caller may now skip a rollback, but not on a member whose connection is new.
+    if (isLeftOff && !isShared && backend.writesInCall() > earlierWrites) {
+      throw backend.halt("cannot continue a transaction", KEPT_SESSION);
+    }
+    if (caller == AutoCommitCaller.JDBI_BEGIN) {
+      commit(); // an early handle gives no other sign that its transaction starts here
+      isInJdbiCallback = true;
+    }
+    return true;
   }
 
   /** Always false. A session that learns this may still be open after the raise. */
   boolean isAutoCommitBelowLevelSix() {
+    boolean isJdbi = findCaller() == AutoCommitCaller.JDBI;
     if (!isShared && backend.isInCall()) {
-      isLeftOff = true;
+      hasEarlyHandle |= isJdbi;
+      isLeftOff |= !isJdbi;
     }
     return false;
   }
 
+  private AutoCommitCaller findCaller() {
+    AutoCommitCaller caller = AutoCommitCaller.find();
+    if (caller == AutoCommitCaller.LAZY_PROXY) {
+      hasProxyAsked.set(true);
+    }
+    return caller;
+  }
+
+  void leaveOffBelowLevelSix() {
+    if (!isShared && backend.isInCall()) {
+      isLeftOff = true;
+    }
+  }
+
+  /** A statement of this connection has written. */
+  void onWrite() {
+    lastWritingCall = backend.callNumber();
+  }
+
   void setAutoCommit(boolean isOn) throws SQLException {
     forgetEarlierCall();
+    isInJdbiCallback = false;
+    // An early handle would find auto-commit off, and run its next transaction without a rollback.
+    if (!isOn && isAutoCommit && AutoCommitCaller.find() == AutoCommitCaller.JDBI_END) {
+      return;
+    }
     isLeftOff = !isOn;
     if (isOn != isAutoCommit) {
       commit();
@@ -71,6 +137,10 @@ final class Transaction {
   /** Also counts in auto-commit mode, because the caller relies on its writes being undone. */
   void rollBack() throws SQLException {
     forgetEarlierCall();
+    // Only a member with a newer handle has seen Handle.begin, and knows which writes follow it.
+    if (hasEarlyHandle && isAutoCommit && !isInJdbiCallback && backend.writesInCall() > 0) {
+      throw backend.halt("cannot roll back", KEPT_SESSION);
+    }
     if (backend.writesInCall() > earlierWrites) {
       backend.rollBackWrites();
     }
@@ -82,6 +152,7 @@ final class Transaction {
     if (call != backend.callNumber()) {
       call = backend.callNumber();
       isAutoCommit = true;
+      isInJdbiCallback = false;
       earlierWrites = 0;
     }
   }
