@@ -20,6 +20,12 @@ public final class State {
   /** The first revision of a store in which nothing was ever written. */
   public static final long FIRST_REVISION = 1;
 
+  /**
+   * Finding a key's past version in the tree costs about as much as reading this many writes from
+   * the log.
+   */
+  private static final int WRITES_PER_SCANNED_KEY = 4;
+
   static final State EMPTY =
       new State(KeyTree.EMPTY, FIRST_REVISION, 0, RevisionLog.EMPTY, /* footprint= */ 0);
 
@@ -99,7 +105,7 @@ public final class State {
 
   /**
    * How many keys of the range existed at {@code revision}. Looks at the writes since then or at
-   * the keys of the range, whichever are fewer.
+   * the keys of the range, whichever is cheaper.
    */
   public long count(KeyRange range, long revision) {
     long count = tree.countLive(range);
@@ -107,7 +113,7 @@ public final class State {
       return count;
     }
     int firstLater = log.positionOf(revision + 1);
-    if (!isLogCurrent() || log.size() - firstLater > count) {
+    if (!isLogCurrent() || log.size() - firstLater > count * WRITES_PER_SCANNED_KEY) {
       return countByScan(range, revision);
     }
     for (int i = firstLater; i < log.size(); i++) {
