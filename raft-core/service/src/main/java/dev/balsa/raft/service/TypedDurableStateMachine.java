@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineContext;
 import dev.balsa.raft.spi.MachineControl;
@@ -226,8 +227,8 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
     // run twice. So the first write is read back.
     if (!hadRows && !changes.isEmpty()) {
       requireStored();
-      witness(lastIndex);
     }
+    witness(lastIndex);
   }
 
   /**
@@ -321,8 +322,16 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
       }
     }
 
+    /**
+     * A restore or recovery continues in a new generation of indexes, possibly from a state that is
+     * older than the first row. So the file proves nothing about another generation.
+     */
+    private boolean provesRowsAt(long index) {
+      return index >= since && Founding.generationOf(index) == Founding.generationOf(since);
+    }
+
     void requireNoRowsAt(long index) throws IOException {
-      if (index >= since) {
+      if (provesRowsAt(index)) {
         throw SessionRows.corrupt(
             "it has no rows at index %s, but %s shows that it had some at index %s, so retried commands would run twice"
                 .formatted(index, file, since));
@@ -338,7 +347,7 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
     }
 
     void onRowsAt(long index) {
-      if (index < since) {
+      if (!provesRowsAt(index)) {
         since = index;
         try {
           Files.writeString(file, prefix + index + "\n");

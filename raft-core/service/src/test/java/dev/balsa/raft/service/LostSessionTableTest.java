@@ -4,6 +4,7 @@ package dev.balsa.raft.service;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.spi.MachineContext;
 import java.io.IOException;
@@ -15,6 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LostSessionTableTest {
+  private static final long RECOVERED = new Founding(1, 1).successor(2, 1).index();
+
   @TempDir private Path root;
 
   private record Context(long clusterId, long group, MemberId member, Path directory)
@@ -56,6 +59,24 @@ class LostSessionTableTest {
   void aCrashBeforeTheFirstRowWasFlushedIsNoLoss() throws IOException {
     storeWithoutRows(1);
     assertThat(open(1).committed.index()).isEqualTo(1);
+  }
+
+  @Test
+  void aRestoredStateFromBeforeTheFirstRowInstallsAndReopens() throws IOException {
+    Total.Durable machine = open(1);
+    storeWithoutRows(RECOVERED);
+    machine.install(root, RECOVERED);
+    assertThat(open(1).committed.index()).isEqualTo(RECOVERED);
+  }
+
+  @Test
+  void rowsThatSurvivedARecoveryAreStillRequired() throws IOException {
+    Log log = new Log(open(1));
+    log.apply(new Operation.Keyed("b", Log.amount(1)));
+    log.index = RECOVERED;
+    log.apply(new Operation.Plain(Log.amount(1)));
+    storeWithoutRows(RECOVERED + 1);
+    assertThatThrownBy(() -> open(1)).hasMessageContaining("no rows at index " + (RECOVERED + 1));
   }
 
   @Test
