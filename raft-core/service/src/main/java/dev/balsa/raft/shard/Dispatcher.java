@@ -206,6 +206,9 @@ final class Dispatcher {
         unfinished += follower.run(changed, isPoll);
       }
       (isPoll ? List.copyOf(waits.keySet()) : changed).forEach(this::testWaits);
+      if (isPoll) {
+        maybeAbandonTasks();
+      }
     } catch (RuntimeException e) {
       LOG.error("a step of the shard catalog failed", e);
     }
@@ -221,6 +224,25 @@ final class Dispatcher {
       pollAt = millis() + pause;
       timer = node.after(Duration.ofMillis(pause));
       var unused = timer.thenRun(this::run);
+    }
+  }
+
+  /**
+   * A removed host can miss the entry that drops it from the catalog's members. No leader contacts
+   * it after that, so its calls would wait forever.
+   */
+  private void maybeAbandonTasks() {
+    long self = node.status().self().id();
+    if (!catalog.removed.contains(self) || !node.isLeaderless()) {
+      return;
+    }
+    for (Task<?> task : List.copyOf(open)) {
+      if (task.mayHaveEffect) {
+        task.result.completeExceptionally(
+            new OutcomeUnknownException(
+                "host %s is being removed, and has lost the catalog's leader; repeat the call on another host"
+                    .formatted(self)));
+      }
     }
   }
 

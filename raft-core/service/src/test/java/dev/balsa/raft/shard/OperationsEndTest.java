@@ -64,6 +64,23 @@ class OperationsEndTest {
   }
 
   @Test
+  void aHostThatMissesTheEndOfItsOwnRemovalEndsTheCall() {
+    hosts.begin();
+    RaftNode<?> leader = hosts.on(hosts.on(1).catalog().status().leader()).catalog();
+    hosts.network.intercept(
+        (message, deliver) -> {
+          if (message.to() != 4 || leader.status().membership().contains(4)) {
+            deliver.run();
+          }
+        });
+    assertThat(hosts.failureOf(hosts.on(4).removeHost(4)))
+        .isInstanceOf(OutcomeUnknownException.class)
+        .hasMessageContainingAll("host 4 is being removed", "on another host");
+    hosts.await(hosts.on(1).removeHost(4));
+    assertThat(leader.status().membership().contains(4)).isFalse();
+  }
+
+  @Test
   void aCancelledDrainNamesWhatItHasMoved() {
     hosts.begin().await(hosts.on(1).create(8, Set.of(1L)));
     hosts.crash(4);
