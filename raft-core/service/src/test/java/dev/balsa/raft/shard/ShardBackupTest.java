@@ -707,6 +707,36 @@ class ShardBackupTest {
     assertThat(hosts.await(hosts.on(1).unexpectedReplicas())).isEmpty();
   }
 
+  @Test
+  void interruptedReplacementLeavesTheOldLogItsSnapshot() throws IOException {
+    Backup backup = backUpAndWrite();
+    var unused = hosts.on(3).restore(8, backup, Set.of(), REPLACING);
+    hosts.runUntil(() -> hosts.running.get(3L).find(8).isEmpty());
+    hosts.disks.get(3L).refuseAllocations(true);
+    hosts.runUntil(() -> !hosts.disks.get(3L).snapshots().keptIntact().isEmpty());
+    hosts.crash(3);
+
+    MemoryLogEngine disk = hosts.disks.get(3L);
+    try (var snapshot = disk.snapshots().open(8, disk.recover(8).snapshot().id())) {
+      assertThat(snapshot).isNotNull();
+    }
+    assertThat(totalSetAside(3)).isEqualTo(25);
+    hosts.startAll();
+    hosts.await(hosts.on(4).restore(8, backup, Set.of(), REPLACING));
+    assertRestoredOnBoth();
+  }
+
+  @Test
+  void corruptSnapshotDoesNotPreventAReplacement() throws IOException {
+    Backup backup = backUpAndWrite();
+    var restored = hosts.on(3).restore(8, backup, Set.of(), REPLACING);
+    hosts.runUntil(() -> hosts.running.get(3L).find(8).isEmpty());
+    hosts.disks.get(3L).snapshots().corruptAll();
+    hosts.await(restored);
+    assertRestoredOnBoth();
+    assertThat(hosts.disks.get(3L).snapshots().keptIntact()).isNotEmpty();
+  }
+
   private Backup remountAfterManyFailedRestores() throws IOException {
     Backup backup = restoreOnceAndWrite();
     MemoryLogEngine volume = hosts.disks.get(3L);

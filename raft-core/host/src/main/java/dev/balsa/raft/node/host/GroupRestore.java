@@ -132,7 +132,7 @@ record GroupRestore(
     files.commit();
     ReplacedLog.setAside(context.storage, id, old);
     if (old.snapshot().index() > 0) {
-      var unused = context.storage.snapshots().setAsideIntact(id, old.snapshot().id());
+      ReplacedSnapshot.setAside(context, id, old.snapshot());
     }
     log.changes().between(operation.guard(() -> reset(first)));
   }

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.host;
+
+import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.sched.HostLogger;
+import dev.balsa.raft.spi.SnapshotStore;
+import java.io.IOException;
+import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the snapshot of a log that a restore drops. It sets aside a copy, because the old log needs
+ * the original to start again if the restore is interrupted.
+ *
+ * <p><b>Threads.</b> The group's snapshot worker, while the group does not run.
+ */
+@NullMarked
+final class ReplacedSnapshot {
+  private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
+  private static final int COPY_BYTES = 64 << 10;
+
+  private ReplacedSnapshot() {}
+
+  static void setAside(HostContext context, long group, SnapshotMetadata snapshot)
+      throws IOException {
+    // No log names a snapshot of term 0, so a restart never loads the copy.
+    EntryId kept = new EntryId(0, snapshot.index());
+    try {
+      copy(context, group, snapshot.id(), new SnapshotMetadata(kept, snapshot.membership()));
+    } catch (IOException e) {
+      // Neither a corrupt snapshot nor a lack of space for its copy may prevent the restore.
+      LOG.warn(
+          "group {}: cannot copy the old snapshot, so it is set aside itself: {}",
+          group,
+          e.toString());
+      kept = snapshot.id();
+    }
+    var unused = context.storage.snapshots().setAsideIntact(group, kept);
+  }
+
+  private static void copy(HostContext context, long group, EntryId from, SnapshotMetadata to)
+      throws IOException {
+    SnapshotStore store = context.storage.snapshots();
+    try (SnapshotStore.Source source = store.open(group, from);
+        SnapshotStore.Sink sink = store.create(group, to)) {
+      if (source == null) {
+        throw new IOException("the snapshot " + from + " is missing");
+      }
+      byte[] buffer = new byte[COPY_BYTES];
+      for (long done = 0; done < source.size(); ) {
+        if (context.state.closing) {
+          throw Operation.stopped();
+        }
+        int count = source.read(done, buffer, 0, buffer.length);
+        sink.write(buffer, 0, count);
+        done += count;
+      }
+      sink.commit();
+    }
+  }
+}
