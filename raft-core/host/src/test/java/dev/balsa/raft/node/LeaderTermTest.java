@@ -5,6 +5,7 @@ import static dev.balsa.raft.node.Tally.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.message.TimeoutNow;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.Refusal.Reason;
 import java.util.List;
@@ -91,6 +92,20 @@ class LeaderTermTest {
     cluster.tick(5);
     leader.node().changeMembership(MembershipChange.none().remove(leader.id));
     cluster.tick(30);
+    assertReadyThenLost();
+  }
+
+  @Test
+  void lostDoesNotWaitForTheTransferOfARemovedLeader() {
+    cluster.tick(5);
+    cluster.network.intercept(
+        (message, deliver) -> {
+          if (!(message instanceof TimeoutNow)) {
+            deliver.run();
+          }
+        });
+    var unused = leader.node().changeMembership(MembershipChange.none().remove(leader.id));
+    cluster.tickUntil(() -> leader.node().readyTerm() == 0);
     assertReadyThenLost();
   }
 

@@ -79,7 +79,8 @@ public final class LeaderTerm implements GroupPart {
 
   /** Called by the loop after it has passed {@code committed} to the apply worker. */
   public void onCommitted(Status status, List<Entry> committed) {
-    long term = status.role() == RoleType.LEADER ? status.hardState().term() : 0;
+    long term =
+        status.role() == RoleType.LEADER && !isRemoved(status) ? status.hardState().term() : 0;
     if (leading != term) {
       stop();
       if (!committed.isEmpty() && committed.get(committed.size() - 1).term() == term) {
@@ -87,6 +88,12 @@ public final class LeaderTerm implements GroupPart {
         group.applies().add(Task.of(() -> callReady(term)));
       }
     }
+  }
+
+  /** A removed leader serves nothing, but keeps its role while it transfers leadership. */
+  private static boolean isRemoved(Status status) {
+    return !status.membership().contains(status.self().id())
+        && status.membership().id().index() <= status.hardState().commit();
   }
 
   private boolean canServe() {
