@@ -30,7 +30,6 @@ import dev.balsa.remote.proto.VersionRequest;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -224,32 +223,13 @@ final class AdminService extends AdminGrpc.AdminImplBase {
     if (!meansHosts(in.getGroup())) {
       Member member = Member.of(in.getMember(), address).withClientAddress(in.getClientAddress());
       RaftNode<?> node = requireOwnGroup(in.getGroup());
-      return node.changeMembership(addition(member, node.status().membership()));
+      return MemberAddition.run(node, member, node.status().membership());
     }
     if (!in.getClientAddress().isEmpty()) {
       throw new IllegalArgumentException(
           "a host with shards states its own client address; leave it out");
     }
     return shards().addHost(in.getMember(), address);
-  }
-
-  /** Adds the member, or corrects the addresses with which it was added. */
-  private static MembershipChange addition(Member member, Membership members) {
-    Member known = members.member(member.id());
-    MembershipChange none = MembershipChange.none();
-    if (known == null || known.context().equals(member.context())) {
-      return none.addLearner(member);
-    } else if (known.memberId().incarnation() == 0 && !members.isVoter(member.id())) {
-      // It has never answered, so no live member is cut off.
-      return none.updateContext(member.id(), member.context()).expecting(members.id());
-    }
-    // A mistyped id would come with another peer address.
-    Optional<String> client = member.clientAddress();
-    return Members.addressOf(known).equals(Members.addressOf(member))
-            && client.isPresent()
-            && !client.equals(known.clientAddress())
-        ? none.updateClientAddress(members, member.id(), client.get())
-        : none.addLearner(member);
   }
 
   @Override
