@@ -5,7 +5,7 @@ import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.sched.HostLogger;
-import dev.balsa.raft.spi.SnapshotStore;
+import dev.balsa.raft.node.snapshot.SnapshotCopy;
 import java.io.IOException;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
@@ -20,7 +20,6 @@ import org.slf4j.LoggerFactory;
 @NullMarked
 final class ReplacedSnapshot {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
-  private static final int COPY_BYTES = 64 << 10;
 
   private ReplacedSnapshot() {}
 
@@ -29,7 +28,12 @@ final class ReplacedSnapshot {
     // No log names a snapshot of term 0, so a restart never loads the copy.
     EntryId kept = new EntryId(0, snapshot.index());
     try {
-      copy(context, group, snapshot.id(), new SnapshotMetadata(kept, snapshot.membership()));
+      SnapshotCopy.copy(
+          context.storage.snapshots(),
+          group,
+          snapshot.id(),
+          new SnapshotMetadata(kept, snapshot.membership()),
+          () -> requireOpen(context));
     } catch (IOException e) {
       // Neither a corrupt snapshot nor a lack of space for its copy may prevent the restore.
       LOG.warn(
@@ -41,24 +45,9 @@ final class ReplacedSnapshot {
     var unused = context.storage.snapshots().setAsideIntact(group, kept);
   }
 
-  private static void copy(HostContext context, long group, EntryId from, SnapshotMetadata to)
-      throws IOException {
-    SnapshotStore store = context.storage.snapshots();
-    try (SnapshotStore.Source source = store.open(group, from);
-        SnapshotStore.Sink sink = store.create(group, to)) {
-      if (source == null) {
-        throw new IOException("the snapshot " + from + " is missing");
-      }
-      byte[] buffer = new byte[COPY_BYTES];
-      for (long done = 0; done < source.size(); ) {
-        if (context.state.closing) {
-          throw Operation.stopped();
-        }
-        int count = source.read(done, buffer, 0, buffer.length);
-        sink.write(buffer, 0, count);
-        done += count;
-      }
-      sink.commit();
+  private static void requireOpen(HostContext context) {
+    if (context.state.closing) {
+      throw Operation.stopped();
     }
   }
 }

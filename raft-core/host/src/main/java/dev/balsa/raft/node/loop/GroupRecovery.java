@@ -18,6 +18,7 @@ import dev.balsa.raft.node.control.ApplyLag;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.node.snapshot.GroupSnapshots;
+import dev.balsa.raft.node.snapshot.SnapshotCopy;
 import dev.balsa.raft.spi.SnapshotStore;
 import java.io.IOException;
 import org.jspecify.annotations.NullMarked;
@@ -38,7 +39,6 @@ import org.slf4j.LoggerFactory;
 @NullMarked
 public final class GroupRecovery implements GroupPart {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
-  private static final int COPY_BYTES = 64 << 10;
 
   private final HostContext context;
   private final GroupHandle group;
@@ -290,22 +290,7 @@ public final class GroupRecovery implements GroupPart {
   }
 
   private void copyFile(EntryId from, SnapshotMetadata to) throws IOException {
-    requireRunning();
-    SnapshotStore store = context.storage.snapshots();
-    try (SnapshotStore.Source source = store.open(group.id(), from);
-        SnapshotStore.Sink sink = store.create(group.id(), to)) {
-      if (source == null) {
-        throw new IOException("the snapshot " + from + " is missing");
-      }
-      byte[] buffer = new byte[COPY_BYTES];
-      for (long done = 0; done < source.size(); ) {
-        requireRunning();
-        int count = source.read(done, buffer, 0, buffer.length);
-        sink.write(buffer, 0, count);
-        done += count;
-      }
-      sink.commit();
-    }
+    SnapshotCopy.copy(context.storage.snapshots(), group.id(), from, to, this::requireRunning);
   }
 
   private void requireRunning() throws IOException {
