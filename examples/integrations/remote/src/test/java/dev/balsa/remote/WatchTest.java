@@ -3,6 +3,7 @@ package dev.balsa.remote;
 
 import static dev.balsa.raft.waiting.Waits.await;
 import static dev.balsa.raft.waiting.Waits.awaitNonNull;
+import static dev.balsa.raft.waiting.Waits.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -187,7 +188,9 @@ class WatchTest extends RemoteFixture {
     awaitParked(host.server, 1);
     outages.clear();
     host.stop();
-    assertThat(outages.take().reasonName()).isEqualTo("UNREACHABLE");
+    // The port outlives the host, and refuses with STOPPED until it has closed.
+    assertThat(awaitValue(() -> outages.take().reasonName(), reason -> !reason.equals("STOPPED")))
+        .isEqualTo("UNREACHABLE");
     seen.clear();
     cluster.restart(1);
     assertThat(seen.take()).isZero();

@@ -180,6 +180,8 @@ class RefusalsTest extends RemoteFixture {
     var host = single(server -> server);
     var health = HealthGrpc.newBlockingStub(channel(host.server));
     var named = HealthCheckRequest.newBuilder();
+    // Readiness follows a settled group by two polls, and a first answer waits only 0.5 s for it.
+    await(() -> health.check(named.build()).getStatus() == ServingStatus.SERVING);
     var watch = health.watch(named.build());
     assertThat(watch.next().getStatus()).isEqualTo(ServingStatus.SERVING);
     assertThatThrownBy(() -> health.check(named.setService("other").build()))
