@@ -4,6 +4,7 @@ package dev.balsa.examples.bench.state;
 import dev.balsa.examples.bench.measure.BenchException;
 import dev.balsa.examples.bench.measure.Figures;
 import dev.balsa.examples.bench.measure.MemberJvm;
+import dev.balsa.examples.bench.measure.Questions;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftNode;
@@ -45,12 +46,14 @@ public final class CheckBenchmark {
   }
 
   /** Runs the benchmark, once. */
-  public void run(Path directory, Figures figures) throws IOException {
+  public void run(Path directory, Figures figures) throws IOException, InterruptedException {
     for (String database : databases) {
       for (int size : sizes) {
         List<RaftNode<Applied<Long>>> nodes = new ArrayList<>();
         try {
           start(database, directory.resolve(database + "-" + size), nodes);
+          // Another member can win the first election, and then transfers leadership.
+          Questions.await("member 1 to lead", () -> nodes.get(0).readyTerm() != 0);
           measure(database, size, nodes, figures);
         } finally {
           nodes.forEach(RaftNode::close);
@@ -71,7 +74,8 @@ public final class CheckBenchmark {
               .machineDirectory(directory.resolve("machine-" + id))
               .transport(NettyTransport.builder().bind(address).build())
               .stateMachine(RandomRows.machine(database))
-              .options(options -> options.requestTimeout(Duration.ofMinutes(1)))
+              // An election would fail the writes in flight.
+              .options(options -> options.electionTicks(30).requestTimeout(Duration.ofMinutes(1)))
               .bootstrap(members.withPriority(1, 1))
               .start());
     }
