@@ -4,6 +4,7 @@ package dev.balsa.examples.counter;
 import static dev.balsa.raft.waiting.GroupWaits.awaitServed;
 import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
 import static dev.balsa.raft.waiting.Waits.await;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.model.Member;
@@ -164,20 +165,32 @@ class FencingTest {
   void addingAForcedFormerMemberStopsNobody() throws IOException {
     Server one = start(1);
     start(2);
-    change(one, MembershipChange.none().remove(3));
+    addOrRemoveThird(one, MembershipChange.none().remove(3));
     stopAll();
     offline("m3").forceMembership();
 
     one = start(1);
     Server two = start(2);
     start(3).awaitWrite();
-    change(one, MembershipChange.none().addLearner(Member.of(3, address(3))));
+    addOrRemoveThird(one, MembershipChange.none().addLearner(Member.of(3, address(3))));
     one.awaitRefusalsBy(3);
     assertServes(one, two);
   }
 
-  private static void change(Server server, MembershipChange change) {
-    awaitServed(() -> server.node.requestMembershipChange(change));
+  /** After an unknown outcome the change may have been made, and every repeat would be refused. */
+  private static void addOrRemoveThird(Server server, MembershipChange change) {
+    boolean wasMember = hasThird(server);
+    awaitServed(
+        () ->
+            hasThird(server) == wasMember
+                ? server.node.requestMembershipChange(change)
+                : completedFuture(null));
+    server.awaitWrite(); // a status shows a change before it is committed
+  }
+
+  private static boolean hasThird(Server server) {
+    awaitServed(server.node::readIndex);
+    return server.node.status().membership().contains(3);
   }
 
   @Test
