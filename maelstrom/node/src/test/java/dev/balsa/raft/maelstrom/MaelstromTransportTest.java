@@ -2,6 +2,7 @@
 package dev.balsa.raft.maelstrom;
 
 import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.contract.MemorySnapshot;
@@ -120,7 +121,8 @@ class MaelstromTransportTest {
     assertThat(receiver.arrived.toByteArray()).isEqualTo(snapshot.bytes);
     assertThat(receiver.calls)
         .containsExactly("begin 300000 " + Long.toHexString(MemorySnapshot.DIGEST), "commit");
-    assertThat(snapshot.open.get()).isZero();
+    // The server may still be answering a question that was repeated.
+    await("the snapshot is closed", () -> snapshot.open.get() == 0);
   }
 
   @Test

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.maelstrom;
 
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -80,11 +81,7 @@ class NodeTest {
   private void assertNewestFeatureLevel() throws Exception {
     int newest = RaftHost.supportedFeatureLevel();
     for (String name : new String[] {"n0", "n1", "n2"}) {
-      // The level takes a few configuration entries, and each write is a round of replication.
-      for (int i = 0; i < 500 && network.featureLevel(name) < newest; i++) {
-        network.askUntilServed(name, write(1, i));
-      }
-      assertThat(network.featureLevel(name)).as(name).isEqualTo(newest);
+      await("the newest level on " + name, () -> network.featureLevel(name) == newest);
     }
   }
 

@@ -49,8 +49,9 @@ class MessageNetworkTest {
     for (int i = 0; i < sent; i++) {
       network.send(message("n0", "n1", i));
     }
-    pause(200); // for duplicates, whose number is not known
-    await(() -> network.counts().received() + network.counts().lost() >= sent);
+    long copies = sent + network.interference().drainCount(Cause.DUPLICATION);
+    pause(200); // so that surplus copies would show
+    await(() -> arrived.size() + network.counts().lost() >= copies);
     return arrived.size();
   }
 
