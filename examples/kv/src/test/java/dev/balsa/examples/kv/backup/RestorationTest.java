@@ -53,7 +53,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class RestorationTest {
   private static final List<String> QUICK =
-      List.of("--heartbeat-interval=20", "--election-timeout=200");
+      List.of("--heartbeat-interval=20", "--election-timeout=1000");
 
   @TempDir private Path directory;
 
@@ -141,7 +141,7 @@ class RestorationTest {
       assertThat(restore(file, fresh.identity(member))).isZero();
     }
     assertThat(restore(file, fresh.identity(1))).as("onto a directory that is there").isEqualTo(1);
-    fresh.startAll();
+    fresh.found();
     ManagedChannel first = to(fresh, 1);
     RangeResponse restored = all(first);
     assertThat(restored.getHeader().getRevision()).isEqualTo(3);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server;
 
+import static dev.balsa.examples.kv.e2e.MemberWaits.awaitSettled;
 import static dev.balsa.raft.waiting.Waits.DEADLINE;
 import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -300,6 +301,7 @@ class KvMemberTest {
   void monitoringMayHaveAnAddressOfItsOwn() throws Exception {
     int port = Ports.reserve();
     start("--listen-metrics-urls=http://127.0.0.1:" + port);
+    awaitSettled(List.of("127.0.0.1:" + member.clientPort()));
     assertThat(send(port, "GET /metrics HTTP/1.1\r\nHost: m\r\nConnection: close\r\n\r\n"))
         .startsWith("HTTP/1.1 200")
         .contains("\netcd_server_has_leader 1");
