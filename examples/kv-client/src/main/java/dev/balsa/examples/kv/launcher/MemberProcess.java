@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
 /** A member on reserved ports that runs as a child of this JVM. Create it with a LocalCluster. */
 @NullMarked
 public final class MemberProcess extends Member {
-  private static final Duration END_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(20);
+
+  /** A member that exits by itself may first have to start. */
+  private static final Duration END_TIMEOUT = Duration.ofMinutes(2);
 
   private final Map<String, String> defaultEnvironment = new HashMap<>();
   private List<String> program;
@@ -91,7 +94,7 @@ public final class MemberProcess extends Member {
   /** Sends SIGTERM and returns the exit status. */
   public int stop() {
     signal("TERM");
-    return awaitEnd();
+    return awaitEnd(STOP_TIMEOUT);
   }
 
   public void pause() {
@@ -110,9 +113,13 @@ public final class MemberProcess extends Member {
     }
   }
 
-  /** Waits up to 20 s for its end and returns the exit status. */
+  /** Waits up to two minutes for its end and returns the exit status. */
   public int awaitEnd() {
-    if (!Processes.await(END_TIMEOUT, () -> !isAlive())) {
+    return awaitEnd(END_TIMEOUT);
+  }
+
+  private int awaitEnd(Duration timeout) {
+    if (!Processes.await(timeout, () -> !isAlive())) {
       throw new LaunchException(name() + " does not end; the end of its log:\n" + logTail());
     }
     return process().exitValue();
