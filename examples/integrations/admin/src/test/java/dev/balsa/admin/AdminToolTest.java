@@ -217,6 +217,7 @@ class AdminToolTest {
   void administersShards() throws Exception {
     start(true);
     run(0, "create 7 --hosts 1,2,3");
+    cluster.awaitSettledShard(7, 1, 2, 3);
     run(0, "add 4 " + cluster.join().peerAddress);
     for (String command :
         List.of("delete 7", "move 7 --from 3 --to 4", "cancel-move 7", "drain 3", "remove 4")) {
@@ -291,6 +292,7 @@ class AdminToolTest {
   void skipsTheCommandThatHaltsAShard() throws Exception {
     start(true);
     run(0, "create 7 --hosts 1,2,3");
+    cluster.awaitSettledShard(7, 1, 2, 3);
     var client = cluster.host(1).shards.client(7);
     client.propose(1L).get();
     assertThatThrownBy(client.propose(Long.MAX_VALUE)::get)

@@ -184,6 +184,7 @@ class BackupCommandsTest {
     start(3, true, Authorizer.ALLOW_ALL);
     run(0, "create 7 --hosts 3");
     run(0, "create 8 --hosts 1,2");
+    cluster.awaitSettledShard(8, 1, 2);
     add(cluster, 7, 70);
     add(cluster, 8, 80);
     assertThat(run(0, "backup %s", file)).contains("the catalog and 2 shards");
@@ -322,6 +323,7 @@ class BackupCommandsTest {
   void runningClientReachesADeletedAndAReplacedShardAfterTheirRestores() throws Exception {
     start(3, true, Authorizer.ALLOW_ALL);
     run(0, "create 7 --hosts 2,3");
+    cluster.awaitSettledShard(7, 2, 3);
     run(0, "create 8 --hosts 1");
     Path packed = backups.resolve("all.tar.gz");
     try (var client =

@@ -32,7 +32,9 @@ class RecoverAllTest {
       String all = tool + "recover --all --json";
       Invocation.of(tool + "create 6 --hosts 1").exits(0);
       Invocation.of(tool + "create 7 --hosts 1,2,3").exits(0);
+      cluster.awaitSettledShard(7, 1, 2, 3);
       Invocation.of(tool + "create 8 --hosts 1,2").exits(0);
+      cluster.awaitSettledShard(8, 1, 2);
       Invocation.of(tool + "create 9 --hosts 3").exits(0);
       var host = cluster.host(1);
       host.shards.client(8).proposeOnce("first", 5L).get();

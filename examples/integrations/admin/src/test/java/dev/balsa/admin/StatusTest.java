@@ -134,6 +134,7 @@ class StatusTest {
     admin("create 7 --hosts 1").exits(0);
     admin("create 8 --hosts 3").exits(0);
     admin("create 9 --hosts 1,2,3").exits(0);
+    cluster.awaitSettledShard(9, 1, 2, 3);
     cluster.host(3).stop();
     awaitProblems("no-quorum");
     assertThat(admin("check").exits(1).err()).contains("group 8 was not checked");

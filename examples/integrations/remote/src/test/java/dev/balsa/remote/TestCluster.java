@@ -2,6 +2,7 @@
 package dev.balsa.remote;
 
 import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static dev.balsa.raft.waiting.Waits.awaitNonNull;
 
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
@@ -143,6 +144,17 @@ public final class TestCluster implements AutoCloseable {
     }
     awaitSettled(hosts.stream().map(Host::mainGroup).toList());
     return this;
+  }
+
+  /** A new shard serves before all its hosts have started it, and then has no feature level yet. */
+  public void awaitSettledShard(long shard, long... hostIds) {
+    List<RaftNode<?>> replicas = new ArrayList<>();
+    for (long id : hostIds) {
+      replicas.add(
+          awaitNonNull(
+              "shard " + shard + " on host " + id, () -> host(id).host.find(shard).orElse(null)));
+    }
+    awaitSettled(replicas);
   }
 
   /** Starts a host with the next id, which waits to be added. */
