@@ -5,6 +5,7 @@ import static dev.balsa.raft.waiting.Waits.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.remote.RemoteClient;
 import dev.balsa.remote.TestCluster;
 import java.io.StringReader;
@@ -121,6 +122,11 @@ class FollowTheAdviceTest {
 
   private void create(long shard, String on, long amount) throws Exception {
     admin("create " + shard + " --hosts " + on).exits(0);
+    // A new shard serves before it has the feature level that a halt and a recovery need.
+    String newest = String.valueOf(RaftHost.supportedFeatureLevel());
+    awaitValue(
+        () -> admin("groups --json").exits(0).column("level"),
+        levels -> levels.stream().allMatch(newest::equals));
     add(shard, amount);
   }
 
