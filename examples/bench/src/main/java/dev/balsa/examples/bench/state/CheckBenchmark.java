@@ -46,7 +46,7 @@ public final class CheckBenchmark {
   }
 
   /** Runs the benchmark, once. */
-  public void run(Path directory, Figures figures) throws IOException, InterruptedException {
+  public void run(Path directory, Figures figures) throws IOException {
     for (String database : databases) {
       for (int size : sizes) {
         List<RaftNode<Applied<Long>>> nodes = new ArrayList<>();
@@ -55,6 +55,9 @@ public final class CheckBenchmark {
           // Another member can win the first election, and then transfers leadership.
           Questions.await("member 1 to lead", () -> nodes.get(0).readyTerm() != 0);
           measure(database, size, nodes, figures);
+        } catch (InterruptedException e) {
+          Thread.currentThread().interrupt();
+          throw new IOException("interrupted while waiting for member 1 to lead", e);
         } finally {
           nodes.forEach(RaftNode::close);
         }
