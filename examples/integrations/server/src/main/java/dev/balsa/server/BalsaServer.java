@@ -196,18 +196,28 @@ public final class BalsaServer<C, R, M extends TypedMachine<C, R>> implements Au
 
     /**
      * Runs the server as the whole process. It reads the settings as {@link #start(String...)}
-     * does, and blocks. SIGTERM and Ctrl-C {@linkplain BalsaServer#close close} the server. It
-     * returns after {@code --help}, or once the server is closed.
+     * does, and blocks. SIGTERM and Ctrl-C {@linkplain BalsaServer#close close} the server, also
+     * during {@link #onStart}. It returns after {@code --help}, or once the server is closed.
      *
      * <p>A failure ends the process: with code 2 for a wrong setting, 5 if the peers refuse this
-     * member's directory for good, and otherwise 1.
+     * member's directory for good, and otherwise 1, as for a host name that does not resolve.
      */
     @SuppressWarnings("SystemExitOutsideMain") // it is the body of main
     public void run(String... arguments) {
-      int code = ServerProcess.run(this, arguments);
-      if (code != 0) {
-        System.exit(code);
+      int code = ServerProcess.FAILED;
+      try {
+        code = ServerProcess.run(this, arguments);
+      } finally {
+        // Also if the report fails, as on a full heap: other threads would keep the process alive.
+        if (code != 0) {
+          System.exit(code);
+        }
       }
+    }
+
+    /** Adds an action ahead of the application's own. */
+    void beforeOnStart(Consumer<BalsaServer<C, R, M>> action) {
+      onStart = action.andThen(onStart);
     }
 
     /**

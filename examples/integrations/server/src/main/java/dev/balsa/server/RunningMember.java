@@ -273,7 +273,7 @@ final class RunningMember implements AutoCloseable {
     while (!opened.isEmpty()) {
       try {
         opened.pop().close();
-      } catch (Exception e) {
+      } catch (Throwable e) {
         LOG.warn("a part of the server did not close; closing the others", e);
       }
     }

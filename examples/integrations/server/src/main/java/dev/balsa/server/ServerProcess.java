@@ -5,6 +5,7 @@ import dev.balsa.raft.node.PeerRefusalException;
 import dev.balsa.server.settings.Setting;
 import dev.balsa.server.settings.SettingException;
 import java.io.IOException;
+import java.net.UnknownHostException;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
@@ -17,7 +18,7 @@ import org.slf4j.LoggerFactory;
 @NullMarked
 final class ServerProcess {
   private static final Logger LOG = LoggerFactory.getLogger(BalsaServer.class);
-  private static final int FAILED = 1;
+  static final int FAILED = 1;
   private static final int WRONG_SETTING = 2;
   private static final int REFUSED_BY_PEERS = 5;
 
@@ -47,16 +48,23 @@ final class ServerProcess {
         LOG.warn("ignoring the system property {}; pass --{} to the program instead", name, name);
       }
     }
+    builder.beforeOnStart(
+        server ->
+            Runtime.getRuntime().addShutdownHook(new Thread(server::close, "balsa-shutdown")));
     try (var server = builder.start(arguments)) {
-      Runtime.getRuntime().addShutdownHook(new Thread(server::close, "balsa-shutdown"));
       LOG.info(
           "running as process {}; stop it with Ctrl-C or SIGTERM", ProcessHandle.current().pid());
       server.terminated().join();
       return 0;
     } catch (SettingException e) {
       System.err.println(e.getMessage());
+      // Supervisors do not restart after a wrong setting, but DNS may only be late.
+      if (e.getCause() instanceof UnknownHostException) {
+        System.err.println("the name does not resolve; correct it, or start again once it does");
+        return FAILED;
+      }
       return WRONG_SETTING;
-    } catch (IOException | RuntimeException e) {
+    } catch (Throwable e) {
       return report(
           e instanceof CompletionException ? Objects.requireNonNullElse(e.getCause(), e) : e);
     }
