@@ -6,6 +6,7 @@ import static dev.balsa.raft.waiting.Waits.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.remote.proto.DataGrpc;
 import dev.balsa.remote.proto.Request;
 import dev.balsa.remote.proto.WatchRequest;
@@ -88,5 +89,34 @@ class StuckMemberTest extends RemoteFixture {
     mayAnswer.complete(true);
     assertThat(first.get()).isEqualTo(7);
     assertThat(cluster.host(1).node.readLocally(runs::get).get()).isOne();
+  }
+
+  @Test
+  void aBlockedMemberEndsItsWatchesAndItsClientsMove() throws Exception {
+    cluster.options = it -> it.requestTimeout(Duration.ofSeconds(1));
+    cluster.start(directory, 3, false, server -> server);
+    long leader = awaitValue(() -> cluster.host(1).node.status().leader(), id -> id != 0);
+    var host = cluster.host(leader % 3 + 1);
+    var channel = channel(host.server);
+    var futures = DataGrpc.newFutureStub(channel);
+    host.machine.onApply =
+        () -> {
+          runs.incrementAndGet();
+          mayAnswer.join();
+        };
+    var client = client(RemoteClient.builder(host.server.address()));
+    var command = client.propose(5L);
+    await(() -> runs.get() == 1);
+    var watch =
+        futures.call(
+            Request.newBuilder()
+                .setWatch(WatchRequest.newBuilder().setQuery(encoded("total")))
+                .build());
+
+    await(() -> host.node.condition().has(Limit.APPLY_BEHIND));
+    // An overloaded machine may cause an election first.
+    assertThatThrownBy(watch::get).hasMessageFindingMatch("NOT?_LEADER");
+    assertThat(command.get().value()).isEqualTo(5);
+    assertThat(client.query("total").get()).isEqualTo(5);
   }
 }

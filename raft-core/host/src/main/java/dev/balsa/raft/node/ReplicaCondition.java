@@ -65,7 +65,9 @@ public final class ReplicaCondition {
     /** Its state is corrupt or partly replaced. */
     DISCARDED(WAITS, WAITS, WAITS, NO, NO, NO),
     /** Its disk is full or stalled, while another member leads and has committed beyond it. */
-    DISK_BEHIND(NO, NO, YES, NO, YES, NO);
+    DISK_BEHIND(NO, NO, YES, NO, YES, NO),
+    /** Its state machine is blocked or a request timeout behind, while its leader's keeps up. */
+    APPLY_BEHIND(NO, NO, NO, NO, YES, NO);
 
     @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
     private final List<Answer> answers;

@@ -9,6 +9,7 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.raft.node.ReplicaCondition.Use;
 import dev.balsa.raft.shard.ShardInfo;
 import dev.balsa.raft.shard.Shards;
@@ -28,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A host becomes ready once each of its replicas has applied what its group had committed and,
  * if it is to vote, has been promoted. That costs one linearizable read per group. From then on it
- * is ready while at least one replica {@linkplain #serves serves}.
+ * is ready while at least one replica {@linkplain #serves serves}, unless the catalog or the only
+ * apply thread is {@linkplain Limit#APPLY_BEHIND stalled}.
  *
  * <p><b>Threads.</b> Safe for any thread; never blocks, and needs no closing.
  */
@@ -84,7 +86,14 @@ public final class Readiness {
     // Any group suffices, or one shard's lost quorum would take all its hosts out of service.
     return isCaughtUp
         && main.state() == NodeState.RUNNING
+        && !isHostStalled()
         && (serves(main) || nodes().stream().anyMatch(Readiness::serves));
+  }
+
+  /** Idle groups do not notice that the apply thread which they share is occupied. */
+  private boolean isHostStalled() {
+    List<RaftNode<?>> decisive = host.options().applyThreads() == 1 ? nodes() : List.of(main);
+    return decisive.stream().anyMatch(node -> node.condition().has(Limit.APPLY_BEHIND));
   }
 
   /** Whether the host has caught up since this was created. Once true, it stays true. */

@@ -9,6 +9,7 @@ import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.raft.spi.ExponentialBackoff;
 import java.time.Duration;
 import java.util.List;
@@ -211,7 +212,12 @@ final class Call<R, T extends @Nullable Object> {
   private static boolean isWorthRetrying(RaftNode<?> node) {
     // The halt first: it may end between the two calls.
     return node.haltScope().filter(scope -> scope != HaltedEntry.Scope.REPLICA).isPresent()
-        || node.state() == NodeState.RUNNING;
+        || takesCalls(node);
+  }
+
+  /** A stalled member's timers wait for its apply thread, so a pause there might never end. */
+  private static boolean takesCalls(RaftNode<?> node) {
+    return node.state() == NodeState.RUNNING && !node.condition().has(Limit.APPLY_BEHIND);
   }
 
   /** The pauses count too, because the member that runs the deadline's timer may stop. */
@@ -280,9 +286,12 @@ final class Call<R, T extends @Nullable Object> {
       RaftNode<Applied<R>> chosen = all.get(0);
       for (int i = 0; i < all.size(); i++) {
         RaftNode<Applied<R>> node = all.get((first + i) % all.size());
-        if (node.state() == NodeState.RUNNING) {
+        if (takesCalls(node)) {
           chosen = node;
           break;
+        }
+        if (node.state() == NodeState.RUNNING) {
+          chosen = node; // stalled, but it may catch up
         }
       }
       current = chosen;

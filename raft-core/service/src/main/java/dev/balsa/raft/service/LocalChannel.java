@@ -2,6 +2,8 @@
 package dev.balsa.raft.service;
 
 import dev.balsa.raft.node.NanoClock;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.ReplicaCondition.Limit;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
@@ -63,6 +65,17 @@ final class LocalChannel<C, R> implements OrderedSession.Channel<C, Applied<R>> 
   @Override
   public CompletableFuture<?> after(Duration pause) {
     return client.after(pause);
+  }
+
+  /** A stalled member's timer might never fire. Its read fails at once, and names the cause. */
+  @Override
+  public CompletableFuture<?> beforeRetry(Duration pause) {
+    CompletableFuture<RaftNode<Applied<R>>> member = client.member();
+    boolean isStalled =
+        member.isDone()
+            && !member.isCompletedExceptionally()
+            && member.join().condition().has(Limit.APPLY_BEHIND);
+    return isStalled ? member.join().readIndex() : after(pause);
   }
 
   @Override

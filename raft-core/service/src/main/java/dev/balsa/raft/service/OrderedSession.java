@@ -63,6 +63,11 @@ public final class OrderedSession<C, T> {
     /** Completes after the pause. It fails if the group can no longer be reached this way. */
     CompletableFuture<?> after(Duration pause);
 
+    /** The pause before a retry. It may fail if waiting is useless; by default {@link #after}. */
+    default CompletableFuture<?> beforeRetry(Duration pause) {
+      return after(pause);
+    }
+
     /** Closes the session in the group, with retries. */
     CompletableFuture<?> close();
 
@@ -246,7 +251,7 @@ public final class OrderedSession<C, T> {
   }
 
   private void resumeAfter(Duration pause) {
-    CompletableFuture<?> timer = Call.guarded(() -> channel.after(pause));
+    CompletableFuture<?> timer = Call.guarded(() -> channel.beforeRetry(pause));
     queue.onAwaiting(timer);
     var unused =
         timer.whenComplete(

@@ -5,6 +5,7 @@ import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.node.ReplicaCondition.Limit;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -146,6 +147,11 @@ final class Dispatcher {
     var unused = task.result.whenComplete((value, failure) -> open.remove(task));
     if (terminated.isDone()) {
       task.stop();
+    } else if (node.condition().has(Limit.APPLY_BEHIND)) {
+      String why = "this host's apply thread is blocked or far behind; use another host";
+      task.result.completeExceptionally(
+          new RefusedException(
+              new Refusal(Refusal.Reason.NOT_LEADER, node.status().leader(), why)));
     } else {
       execute(() -> task.run(() -> firstStep.accept(task)));
     }

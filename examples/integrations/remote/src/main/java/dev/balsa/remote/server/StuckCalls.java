@@ -4,6 +4,7 @@ package dev.balsa.remote.server;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.raft.node.ReplicaCondition.Use;
 import java.time.Duration;
 import java.util.Set;
@@ -46,6 +47,8 @@ final class StuckCalls {
           if (lacksLeader(node)) {
             // Never a refusal: the entry may have reached the next leader.
             outcome.completeExceptionally(new OutcomeUnknownException(describeNoLeader(node)));
+          } else if (isBehind(node)) {
+            outcome.completeExceptionally(new OutcomeUnknownException(describeBehind(node)));
           }
         });
     return outcome;
@@ -67,6 +70,8 @@ final class StuckCalls {
         () -> {
           if (needsLeader && lacksLeader(node) && tryWithdraw.getAsBoolean()) {
             read.completeExceptionally(noLeader(node));
+          } else if (isBehind(node) && tryWithdraw.getAsBoolean()) {
+            read.completeExceptionally(behind(node));
           } else if (isOverdue(node, startNanos) && tryWithdraw.getAsBoolean()) {
             read.completeExceptionally(notBegun(node));
           }
@@ -80,6 +85,8 @@ final class StuckCalls {
         () -> {
           if (lacksLeader(node)) {
             read.completeExceptionally(noLeader(node));
+          } else if (isBehind(node)) {
+            read.completeExceptionally(behind(node));
           }
         });
   }
@@ -121,5 +128,18 @@ final class StuckCalls {
   private static String describeNoLeader(RaftNode<?> node) {
     return "host %s knows no leader of group %s; use another host, and check that a majority of the voters is running and connected"
         .formatted(node.self().id(), node.group());
+  }
+
+  private static boolean isBehind(RaftNode<?> node) {
+    return node.condition().has(Limit.APPLY_BEHIND);
+  }
+
+  private static RequestRefusedException behind(RaftNode<?> node) {
+    return new RequestRefusedException("NOT_LEADER", describeBehind(node));
+  }
+
+  private static String describeBehind(RaftNode<?> node) {
+    return "the state machine of group %s on host %s is blocked or far behind the leader's; use another host"
+        .formatted(node.group(), node.self().id());
   }
 }

@@ -37,6 +37,9 @@ public final class WaiterGuard implements GroupPart {
 
   private boolean isRenewalScheduled;
 
+  /** Keeps the loop from queueing one task per iteration for a blocked apply worker. */
+  private volatile boolean isEndQueued;
+
   public WaiterGuard(
       HostContext context, GroupHandle group, Waiters waiters, RequestInbox requests) {
     this.context = context;
@@ -56,9 +59,15 @@ public final class WaiterGuard implements GroupPart {
 
   @Override
   public void afterIteration() {
-    if (!waiters.isEmpty() && waiters.obstacle() != null) {
-      ifAnyWait(waiters::maybeEndAll);
+    if (!waiters.isEmpty() && !isEndQueued && waiters.obstacle() != null) {
+      isEndQueued = true;
+      group.applies().add(Task.of(this::endWaiters));
     }
+  }
+
+  private void endWaiters() {
+    isEndQueued = false;
+    waiters.maybeEndAll();
   }
 
   @Override

@@ -363,6 +363,11 @@ public final class GroupHealth {
               Refusal.Reason.NOT_LEADER,
               leader,
               "this member's disk is full or stalled, and the group has committed beyond it; use another member");
+      case APPLY_BEHIND ->
+          new Refusal(
+              Refusal.Reason.NOT_LEADER,
+              leader,
+              "this member's state machine is blocked or far behind the leader's; use another member");
       case SUPERSEDED ->
           new Refusal(
               Refusal.Reason.RESTORING,

@@ -23,7 +23,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -76,11 +75,16 @@ public final class ApplyLag implements GroupPart {
 
   private long nextProbe;
 
+  /** When the last probe counts as stalled. A sleeping group needs a timer to notice that. */
+  private long probeDeadline = NEVER;
+
   /** Whether the last notice said that this member is behind. */
   private boolean isReported;
 
   private long nextNotice;
-  private @Nullable Question question;
+
+  /** The last unanswered question of each peer. */
+  private final Map<Long, Question> questions = new TreeMap<>();
 
   public ApplyLag(HostContext context, GroupHandle group, GroupCore core, MemberQueries queries) {
     this.transport = context.transport;
@@ -92,7 +96,7 @@ public final class ApplyLag implements GroupPart {
     this.tickMillis = context.options.tick().toMillis();
     this.status = core.status();
     this.replayEnd = status.hardState().commit();
-    queries.answer(Topics.APPLIED, (from, index, reply) -> onQuestion(index, reply));
+    queries.answer(Topics.APPLIED, (from, index, reply) -> onQuestion(from, index, reply));
     queries.answer(Topics.APPLY_LAG, (from, index, reply) -> onNotice(from, index));
   }
 
@@ -100,7 +104,7 @@ public final class ApplyLag implements GroupPart {
 
   @Override
   public boolean hasWork() {
-    return isInRound() || isBehind() || isReported || isStalled || question != null;
+    return isInRound() || isBehind() || isReported || isStalled || !questions.isEmpty();
   }
 
   @Override
@@ -123,7 +127,20 @@ public final class ApplyLag implements GroupPart {
     if (probedAt == NEVER && group.ticks() >= nextProbe) {
       probedAt = group.ticks();
       nextProbe = group.ticks() + electionTicks;
+      probeDeadline = group.ticks() + stallTicks;
       group.applies().add(Task.of(this::onProbed));
+    }
+  }
+
+  @Override
+  public long dueTick() {
+    return probedAt == NEVER ? NEVER : probeDeadline;
+  }
+
+  @Override
+  public void onTick(long now) {
+    if (now >= probeDeadline) {
+      probeDeadline = NEVER;
     }
   }
 
@@ -150,6 +167,11 @@ public final class ApplyLag implements GroupPart {
   /** Whether the state machine has yet to reach a state that this replica has had or received. */
   public boolean isReplaying() {
     return status.appliedIndex() < Math.max(replayEnd, status.snapshotIndex());
+  }
+
+  /** Whether it has applied the entries that were committed when it started. */
+  boolean hasReplayedOwnLog() {
+    return status.appliedIndex() >= replayEnd;
   }
 
   /** Whether the lag is so long that requests time out. For any thread. */
@@ -181,10 +203,18 @@ public final class ApplyLag implements GroupPart {
     if (isBehind != isReported || (isBehind && group.ticks() >= nextNotice)) {
       notifyLeader(isBehind);
     }
-    if (question != null && status.appliedIndex() >= question.index && isApplying()) {
-      question.reply.accept(new byte[0]);
-      question = null;
+    // A stalled leader would serve its followers' clients no better than they do.
+    if (!questions.isEmpty() && isApplying() && !(isStalled && status.role() == RoleType.LEADER)) {
+      questions.values().removeIf(this::maybeAnswer);
     }
+  }
+
+  private boolean maybeAnswer(Question question) {
+    boolean isApplied = status.appliedIndex() >= question.index;
+    if (isApplied) {
+      question.reply.accept(new byte[0]);
+    }
+    return isApplied;
   }
 
   private void onStallChanged(boolean isNow) {
@@ -228,9 +258,10 @@ public final class ApplyLag implements GroupPart {
         && isBehind();
   }
 
-  private void onQuestion(byte[] index, Consumer<byte[]> reply) {
+  private void onQuestion(long from, byte[] index, Consumer<byte[]> reply) {
     if (index.length == Long.BYTES) {
-      question = new Question(ByteBuffer.wrap(index).getLong(), reply);
+      questions.keySet().removeIf(id -> !status.membership().contains(id));
+      questions.put(from, new Question(ByteBuffer.wrap(index).getLong(), reply));
     }
   }
 

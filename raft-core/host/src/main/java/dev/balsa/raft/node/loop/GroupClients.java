@@ -195,6 +195,7 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
             .condition()
             .with(Limit.REMOVED, false)
             .with(Limit.DISK_BEHIND, false)
+            .with(Limit.APPLY_BEHIND, false)
             .refusing(Use.READ);
     Refusal obstacle = group.health().refusal(limit, 0);
     if (obstacle != null) {

@@ -11,6 +11,7 @@ import dev.balsa.raft.node.check.StateChecks;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.control.ApplyBehind;
 import dev.balsa.raft.node.control.ApplyLag;
 import dev.balsa.raft.node.control.FirstRaise;
 import dev.balsa.raft.node.control.LevelRecorder;
@@ -73,6 +74,7 @@ public final class GroupFeatures<R> {
   public final GroupLeases leases;
   public final LeaderTerm leaderTerm;
   public final Waiters waiters;
+  public final ApplyBehind applyBehind;
   final ApplyLag lag;
   final DiskLag diskLag;
   final GroupSleep sleep;
@@ -125,6 +127,8 @@ public final class GroupFeatures<R> {
     this.diskLag = new DiskLag(loop, clients, context.options.electionTicks());
     this.sleep =
         new GroupSleep(context, loop, core, clock, host.hostLinks(), clients::isProbeAnswer);
+    this.applyBehind =
+        new ApplyBehind(core, lag, context.options.electionTicks(), sleep::onActivity);
     ColdReads coldReads = new ColdReads(context, loop, core, retries, loop::checkEntries);
     this.work = new ReadyWork<>(context, shared, clients, install, coldReads, peers, loop);
     this.firstElection = host.pacer().new Ticket(loop, core, clock, status);
@@ -200,6 +204,7 @@ public final class GroupFeatures<R> {
             polls,
             queries,
             lag,
+            applyBehind,
             new ApplyBacklog(context, core, lag, host.log().budget(), snapshots::stateBytes),
             suspension,
             skips,

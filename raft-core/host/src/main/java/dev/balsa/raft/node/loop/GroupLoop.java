@@ -204,7 +204,8 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
         .condition()
         .with(Limit.STOPPED, isStopped)
         .with(Limit.REMOVED, isRemoved())
-        .with(Limit.DISK_BEHIND, features.diskLag.isBehind());
+        .with(Limit.DISK_BEHIND, features.diskLag.isBehind())
+        .with(Limit.APPLY_BEHIND, features.applyBehind.holds());
   }
 
   @Override
@@ -340,6 +341,8 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     if (!isOut() && !(request instanceof Read<?> read && read.isLocal)) {
       features.firstElection.bypass();
       sleep.onActivity();
+    } else if (!isOut()) {
+      features.lag.onReads();
     }
     if (request instanceof ReplaceAsk ask) {
       features.stateReplacement.onAsk(ask);

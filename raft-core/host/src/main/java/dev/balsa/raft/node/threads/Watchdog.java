@@ -185,6 +185,18 @@ final class Watchdog {
     }
   }
 
+  /**
+   * An idle group notices a blocked apply worker only through a read. One group suffices for the
+   * host's readiness; the highest id is the catalog's, if there are shards.
+   */
+  private void probeApplyWorker() {
+    var unused =
+        host.runningGroups().stream()
+            .max(Long::compare)
+            .flatMap(host::find)
+            .map(node -> node.readLocally(() -> true));
+  }
+
   private static Throwable stackOf(Thread thread) {
     Throwable stack = new Throwable("stack of thread " + thread.getName());
     stack.setStackTrace(thread.getStackTrace());
@@ -273,6 +285,9 @@ final class Watchdog {
             seconds,
             isPooled() ? "one group" : "the member",
             stackOf(owner));
+        if (activity.agentName().startsWith("apply")) {
+          probeApplyWorker();
+        }
       }
     }
   }

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.shard;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.diagnosis.Diagnosis;
+import dev.balsa.raft.diagnosis.HostReport;
+import dev.balsa.raft.diagnosis.Problem;
+import dev.balsa.raft.diagnosis.ProblemKind;
+import dev.balsa.raft.diagnosis.Readiness;
+import dev.balsa.raft.node.CapturedLog;
+import dev.balsa.raft.node.RaftException;
+import dev.balsa.raft.service.TypedClient;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** What the clients and the operator of a host see while its state machine is slow or blocked. */
+@SuppressWarnings("FutureReturnValueIgnored") // the effects are asserted
+class StalledHostTest {
+  private static final Leases.Add ADD = new Leases.Add(987_654);
+
+  private final Hosts hosts = new Hosts();
+
+  private List<ProblemKind> problemsOf(long host) {
+    return Diagnosis.ofHost(HostReport.of(hosts.on(host))).problems().stream()
+        .map(Problem::kind)
+        .toList();
+  }
+
+  private static void assertSentAway(CompletableFuture<?> call) {
+    assertThat(call.handle((result, failure) -> RaftException.from(failure).reasonName()))
+        .isCompletedWithValue("NOT_LEADER");
+  }
+
+  @Test
+  void aBlockedHostIsNotReadyAndEveryKindOfNewCallEnds() {
+    long leader = hosts.begin().leader();
+    long blocked = leader % 3 + 1;
+    var shards = hosts.on(blocked);
+    var client = shards.client(Hosts.SHARD);
+    var session = hosts.await(client.openSession());
+    var ordered = hosts.await(client.openOrderedSession());
+    Readiness readiness = Readiness.of(shards);
+    hosts.runUntil(readiness::isReady);
+
+    hosts.heldApplies = blocked;
+    hosts.propose(leader, ADD);
+    hosts.run(7_000);
+    assertThat(readiness.isReady()).as("although the idle catalog has noticed nothing").isFalse();
+    assertThat(problemsOf(blocked)).containsExactly(ProblemKind.APPLY_STALLED);
+    assertSentAway(client.proposeOnce("a", ADD));
+    assertSentAway(session.propose(ADD));
+    assertSentAway(ordered.propose(ADD));
+    assertSentAway(shards.read(Hosts.SHARD, machine -> machine.total));
+    var both = List.of(hosts.node(blocked), hosts.node(leader));
+    var moved = TypedClient.ofMembers(Leases.COMMANDS, () -> both).proposeOnce("b", ADD);
+    assertThat(hosts.await(moved).value()).isEqualTo(2 * ADD.amount());
+
+    shards.catalog().readLocally(() -> true); // as the watchdog does
+    hosts.run(15_000);
+    assertSentAway(shards.list());
+
+    hosts.heldApplies = 0;
+    hosts.runUntil(readiness::isReady);
+    assertThat(hosts.await(session.propose(ADD)).value()).isEqualTo(3 * ADD.amount());
+  }
+
+  @Test
+  void aHostUnderLoadStaysReadyAndQuiet() {
+    long follower = hosts.begin().leader() % 3 + 1;
+    Readiness readiness = Readiness.of(hosts.on(follower));
+    hosts.runUntil(readiness::isReady);
+    try (CapturedLog log = new CapturedLog()) {
+      for (int i = 0; i < 700; i++) {
+        hosts.on(follower).client(Hosts.SHARD).propose(ADD);
+        hosts.node(follower).readLocally(() -> true);
+        hosts.heldApplies = i % 30 < 20 ? follower : 0; // pauses of 2 s
+        hosts.run(100);
+        assertThat(readiness.isReady()).isTrue();
+        assertThat(problemsOf(follower)).isEmpty();
+      }
+      assertThat(log.text()).doesNotContain("slow command", "ms behind");
+    }
+  }
+}
