@@ -84,6 +84,9 @@ import java.util.Objects;
  *     when {@code apply} has thrown for them on every member; 0 to 1,000. Needs feature level 4,
  *     and must be set on all members. Default 0, with which the group halts; see {@code
  *     docs/3-build/failures.md#halts}
+ * @param earlyStateCheckInterval the least time between the additional state checks of a group that
+ *     has new commands and a small state, at most 365 days; zero for none. Default zero; see {@code
+ *     docs/3-build/failures.md#early-checks}
  */
 public record NodeOptions(
     Duration tick,
@@ -117,7 +120,8 @@ public record NodeOptions(
     long scrubBytesPerSecond,
     boolean strict,
     Duration stateCheckInterval,
-    int automaticSkipsPerMinute) {
+    int automaticSkipsPerMinute,
+    Duration earlyStateCheckInterval) {
   private static final int MAX_SKIPS_PER_MINUTE = 1_000;
   private static final long DEFAULT_SCRUB_BYTES_PER_SECOND = 1L << 20;
   private static final long DEFAULT_SNAPSHOT_EVERY_BYTES = 64L << 20;
@@ -171,18 +175,96 @@ public record NodeOptions(
     requireAtLeast("maxInflightBytes", maxInflightBytes, 1);
     requireAtLeast("checkpointBytesPerSecond", checkpointBytesPerSecond, 0);
     requireAtLeast("scrubBytesPerSecond", scrubBytesPerSecond, 0);
-    Objects.requireNonNull(stateCheckInterval, "stateCheckInterval");
-    require(
-        !stateCheckInterval.isNegative() && stateCheckInterval.compareTo(MAX_TIMEOUT) <= 0,
-        "stateCheckInterval",
-        "stateCheckInterval must be 0 (never) to 365 days (stateCheckInterval="
-            + stateCheckInterval
-            + ")");
+    requireInterval("stateCheckInterval", stateCheckInterval);
+    requireInterval("earlyStateCheckInterval", earlyStateCheckInterval);
     require(
         automaticSkipsPerMinute >= 0 && automaticSkipsPerMinute <= MAX_SKIPS_PER_MINUTE,
         "automaticSkipsPerMinute",
         "automaticSkipsPerMinute must be 0 (never) to %s (automaticSkipsPerMinute=%s)"
             .formatted(MAX_SKIPS_PER_MINUTE, automaticSkipsPerMinute));
+  }
+
+  private static void requireInterval(String option, Duration value) {
+    Objects.requireNonNull(value, option);
+    require(
+        !value.isNegative() && value.compareTo(MAX_TIMEOUT) <= 0,
+        option,
+        option + " must be 0 (never) to 365 days (" + option + "=" + value + ")");
+  }
+
+  /**
+   * Settings with the defaults for the components from {@code earlyStateCheckInterval} on.
+   *
+   * @deprecated use {@link #builder()}, which names each setting and has defaults
+   */
+  @Deprecated
+  public NodeOptions(
+      Duration tick,
+      int electionTicks,
+      int heartbeatTicks,
+      Duration requestTimeout,
+      int inboxCapacity,
+      long inboxBytes,
+      int maxCommandBytes,
+      long snapshotEvery,
+      long trailingEntries,
+      int loops,
+      boolean logOnLoop,
+      boolean applyOnLoop,
+      long seed,
+      boolean preVote,
+      boolean checkQuorum,
+      int maxBytesPerAppend,
+      long maxUncommittedBytes,
+      long entryCacheBytes,
+      long snapshotEveryBytes,
+      long trailingBytes,
+      int applyThreads,
+      int sleepAfterTicks,
+      boolean balanceLeaders,
+      int diskStallTicks,
+      int maxInflightAppends,
+      long maxInflightBytes,
+      long checkpointBytesPerSecond,
+      boolean repair,
+      long scrubBytesPerSecond,
+      boolean strict,
+      Duration stateCheckInterval,
+      int automaticSkipsPerMinute) {
+    this(
+        tick,
+        electionTicks,
+        heartbeatTicks,
+        requestTimeout,
+        inboxCapacity,
+        inboxBytes,
+        maxCommandBytes,
+        snapshotEvery,
+        trailingEntries,
+        loops,
+        logOnLoop,
+        applyOnLoop,
+        seed,
+        preVote,
+        checkQuorum,
+        maxBytesPerAppend,
+        maxUncommittedBytes,
+        entryCacheBytes,
+        snapshotEveryBytes,
+        trailingBytes,
+        applyThreads,
+        sleepAfterTicks,
+        balanceLeaders,
+        diskStallTicks,
+        maxInflightAppends,
+        maxInflightBytes,
+        checkpointBytesPerSecond,
+        repair,
+        scrubBytesPerSecond,
+        strict,
+        stateCheckInterval,
+        automaticSkipsPerMinute,
+        Duration.ZERO);
   }
 
   /**
@@ -456,6 +538,7 @@ public record NodeOptions(
     builder.scrubBytesPerSecond = scrubBytesPerSecond;
     builder.strict = strict;
     builder.stateCheckInterval = stateCheckInterval;
+    builder.earlyStateCheckInterval = earlyStateCheckInterval;
     builder.automaticSkipsPerMinute = automaticSkipsPerMinute;
 
     return builder;
@@ -494,20 +577,25 @@ public record NodeOptions(
     private long scrubBytesPerSecond = DEFAULT_SCRUB_BYTES_PER_SECOND;
     private boolean strict;
     private Duration stateCheckInterval = Duration.ZERO;
+    private Duration earlyStateCheckInterval = Duration.ZERO;
     private int automaticSkipsPerMinute;
 
     private Builder() {}
 
     /**
      * Turns on what a new service should use: {@code strict}, {@code repair}, a state check every 6
-     * hours, and 4 {@code applyThreads} unless {@code applyOnLoop} is set. An interval or a number
-     * of threads that was already changed stays, and later calls override each option.
+     * hours with early checks a minute apart, and 4 {@code applyThreads} unless {@code applyOnLoop}
+     * is set. An interval or a number of threads that was already changed stays, and later calls
+     * override each option.
      */
     public Builder preset() {
       strict = true;
       repair = true;
       if (Duration.ZERO.equals(stateCheckInterval)) {
         stateCheckInterval = Duration.ofHours(6);
+        if (Duration.ZERO.equals(earlyStateCheckInterval)) {
+          earlyStateCheckInterval = Duration.ofMinutes(1);
+        }
       }
       if (applyThreads == DEFAULT_APPLY_THREADS && !applyOnLoop) {
         applyThreads = 4;
@@ -521,9 +609,18 @@ public record NodeOptions(
       return this;
     }
 
-    /** See {@link NodeOptions#stateCheckInterval()}. */
+    /**
+     * See {@link NodeOptions#stateCheckInterval()}. Also turns early checks off; to have both, call
+     * {@link #earlyStateCheckInterval} afterwards.
+     */
     public Builder stateCheckInterval(Duration stateCheckInterval) {
       this.stateCheckInterval = stateCheckInterval;
+      return earlyStateCheckInterval(Duration.ZERO);
+    }
+
+    /** See {@link NodeOptions#earlyStateCheckInterval()}. */
+    public Builder earlyStateCheckInterval(Duration earlyStateCheckInterval) {
+      this.earlyStateCheckInterval = earlyStateCheckInterval;
       return this;
     }
 
@@ -727,7 +824,8 @@ public record NodeOptions(
           scrubBytesPerSecond,
           strict,
           stateCheckInterval,
-          automaticSkipsPerMinute);
+          automaticSkipsPerMinute,
+          earlyStateCheckInterval);
     }
   }
 }

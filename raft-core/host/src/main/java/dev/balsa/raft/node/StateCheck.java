@@ -51,7 +51,8 @@ public record StateCheck(long index, List<Replica> replicas) {
     UNDECIDED,
     /**
      * It was down or behind, skipped the index, or has a schema that no other has. Or only its
-     * {@code state()} differs, which is not binding unless the machine is {@code Checked}.
+     * {@code state()} differs, which is not binding unless the machine is {@code Checked} or calls
+     * {@code requireEqualState()}.
      */
     NOT_COMPARED,
     /** It could not read its state, for example because its database is corrupt. */

@@ -32,6 +32,19 @@ public interface CheckControl {
   /** The stored findings. */
   Findings findings();
 
+  /** The index of the last user's command that this machine has run; 0 before the first. */
+  default long lastCommandIndex() {
+    return 0;
+  }
+
+  /** What {@link #setSummary} has set since the state was last loaded. */
+  default Summary summary() {
+    return Summary.NONE;
+  }
+
+  /** Keeps the summary in memory, for the host's diagnosis. */
+  default void setSummary(Summary summary) {}
+
   /**
    * An unchanging view of a state that has no canonical form, which writes a hash of that state;
    * null if there is none. Equal states usually write equal bytes, so a difference is only a
@@ -53,7 +66,8 @@ public interface CheckControl {
    * What the group's checks have found so far.
    *
    * @param index the log index of the last finished check; 0 if there was none
-   * @param epochMillis when it began, by the wall clock of the member that ran it
+   * @param epochMillis when the last check began that was not an early one, or 0; by the wall clock
+   *     of the member that ran it
    * @param odd the ids of the members that differed from a majority, and have not agreed since
    * @param undecided the same for members that differed from others while there was no majority
    */
@@ -71,6 +85,20 @@ public interface CheckControl {
     public boolean hasDifference() {
       return !odd.isEmpty() || !undecided.isEmpty();
     }
+  }
+
+  /**
+   * What only the member that ran a check knows of it.
+   *
+   * @param index the log index of the last check that this member ran
+   * @param lastEqualIndex that of the last one in which all replicas were equal; 0 if none
+   * @param stateDiffers the members whose {@code state()} differed, if that is not binding
+   * @param sessionsDiffer the members of which only the sessions differed, in an early check
+   */
+  record Summary(
+      long index, long lastEqualIndex, List<Long> stateDiffers, List<Long> sessionsDiffer) {
+    /** Before the first check. */
+    public static final Summary NONE = new Summary(0, 0, List.of(), List.of());
   }
 
   /**

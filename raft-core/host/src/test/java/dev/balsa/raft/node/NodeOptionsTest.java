@@ -47,7 +47,8 @@ class NodeOptionsTest {
           25,
           true,
           Duration.ofMinutes(26),
-          27);
+          27,
+          Duration.ofMinutes(28));
 
   @Test
   void aBuilderStartsFromAllOfThem() throws Exception {

@@ -50,6 +50,19 @@ public record Diagnosis(List<Problem> problems) {
   }
 
   /**
+   * One line for each group whose last state check found a difference that may be harmless. These
+   * are not problems, and the service counts as healthy.
+   *
+   * @param reports as for {@link #of}
+   */
+  public static List<String> notices(Collection<HostReport> reports) {
+    return reports.stream()
+        .flatMap(report -> report.checks.values().stream())
+        .flatMap(check -> check.notice(reports))
+        .toList();
+  }
+
+  /**
    * What one host can know by itself, as for its health details. It makes no claim about other
    * hosts, and where the remedy depends on them, the step is {@link Action#STATUS}.
    */

@@ -36,6 +36,7 @@ public final class HostReport {
   private static final Codec<ReplicaReport> REPLICA = Codec.of(ReplicaReport.class);
   private static final Codec<ShardReport> SHARD = Codec.of(ShardReport.class);
   private static final Codec<ReplicaDetails> DETAILS = Codec.of(ReplicaDetails.class);
+  private static final Codec<CheckReport> CHECK = Codec.of(CheckReport.class);
   private static final Codec<OldCopy> COPY = Codec.of(OldCopy.class);
   private static final Codec<CatalogReport> CATALOG = Codec.of(CatalogReport.class);
 
@@ -51,6 +52,9 @@ public final class HostReport {
   /** By group; empty from older releases. */
   final Map<Long, ReplicaDetails> details = new TreeMap<>();
 
+  /** By group; empty from older releases. */
+  final Map<Long, CheckReport> checks = new TreeMap<>();
+
   /** The unexpected replicas that the catalog lists; empty from older releases. */
   final List<OldCopy> copies;
 
@@ -61,7 +65,7 @@ public final class HostReport {
       List<ShardReport> shards,
       List<Long> connected,
       CatalogReport catalog) {
-    this(host, replicas, shards, connected, catalog, List.of(), List.of());
+    this(host, replicas, shards, connected, catalog, List.of(), List.of(), List.of());
   }
 
   HostReport(
@@ -71,7 +75,8 @@ public final class HostReport {
       List<Long> connected,
       CatalogReport catalog,
       Collection<ReplicaDetails> details,
-      List<OldCopy> copies) {
+      List<OldCopy> copies,
+      List<CheckReport> checks) {
     this.host = host;
     this.replicas = List.copyOf(replicas);
     this.shards = shards;
@@ -79,6 +84,7 @@ public final class HostReport {
     this.catalog = catalog;
     details.forEach(each -> this.details.put(each.group(), each));
     this.copies = copies;
+    checks.forEach(each -> this.checks.put(each.group(), each));
   }
 
   private static List<Long> connected(Collection<ReplicaReport> replicas, LongPredicate reaches) {
@@ -100,7 +106,8 @@ public final class HostReport {
         connected(one, node::isReachable),
         CatalogReport.NONE,
         List.of(ReplicaDetails.of(node)),
-        List.of());
+        List.of(),
+        CheckReport.of(node).toList());
   }
 
   /** The report of a host without {@link Shards}. */
@@ -118,7 +125,14 @@ public final class HostReport {
     }
     List<Long> peers = connected(replicas.values(), host::isReachable);
     return new HostReport(
-        self, replicas.values(), List.of(), peers, CatalogReport.NONE, detailsOf(host), List.of());
+        self,
+        replicas.values(),
+        List.of(),
+        peers,
+        CatalogReport.NONE,
+        detailsOf(host),
+        List.of(),
+        checksOf(host));
   }
 
   /** The report of a host with shards, with its copy of the catalog. */
@@ -142,13 +156,27 @@ public final class HostReport {
     List<OldCopy> copies =
         view.rows().stream().flatMap(row -> row.kept().stream()).map(OldCopy::of).toList();
     return new HostReport(
-        self, replicas.values(), rows, peers, catalog, detailsOf(view.host()), copies);
+        self,
+        replicas.values(),
+        rows,
+        peers,
+        catalog,
+        detailsOf(view.host()),
+        copies,
+        checksOf(view.host()));
   }
 
   private static List<ReplicaDetails> detailsOf(RaftHost host) {
     return host.runningGroups().stream()
         .flatMap(id -> host.find(id).stream())
         .map(ReplicaDetails::of)
+        .toList();
+  }
+
+  private static List<CheckReport> checksOf(RaftHost host) {
+    return host.runningGroups().stream()
+        .flatMap(id -> host.find(id).stream())
+        .flatMap(CheckReport::of)
         .toList();
   }
 
@@ -181,6 +209,7 @@ public final class HostReport {
       write(out, CATALOG, List.of(catalog));
       write(out, DETAILS, List.copyOf(details.values()));
       write(out, COPY, copies);
+      write(out, CHECK, List.copyOf(checks.values()));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -208,7 +237,8 @@ public final class HostReport {
           read(in, Codec.LONG),
           read(in, CATALOG).get(0),
           in.available() > 0 ? read(in, DETAILS) : List.of(),
-          in.available() > 0 ? read(in, COPY) : List.of());
+          in.available() > 0 ? read(in, COPY) : List.of(),
+          in.available() > 0 ? read(in, CHECK) : List.of());
     } catch (RuntimeException e) {
       throw new IOException("malformed host report: " + e, e);
     }

@@ -133,7 +133,9 @@ record ReplicaRules(ServiceRules service, GroupView group) {
     Step check = group.step(Action.CHECK, List.of());
     replace.add(check);
     String detail =
-        "find the cause first: " + (isDecided ? "the minority may be right" : "no majority agrees");
+        "find the cause first: "
+            + (isDecided ? "the minority may be right" : "no majority agrees")
+            + CheckReport.lastEqual(service.reports.values(), group.id);
     service.found.add(
         new Problem(
             REPLICAS_DIFFER,

@@ -7,7 +7,8 @@ import org.jspecify.annotations.NullMarked;
 /**
  * Lets a state check compare the replicas of a {@link TypedMachine}. The ready-made machines for
  * SQL and RocksDB implement it. Without it, a {@link TypedStateMachine} with a derived state codec
- * is compared too, but a difference is only a warning and makes no replica odd.
+ * is compared too, but a difference is only a warning and makes no replica odd, unless it calls
+ * {@link TypedStateMachine#requireEqualState}.
  */
 @NullMarked
 public interface Checked {

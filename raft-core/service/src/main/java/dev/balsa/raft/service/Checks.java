@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -32,18 +33,29 @@ final class Checks implements CheckControl {
   /** Receives corruption that a view has met. */
   volatile Consumer<IOException> onCorruption = failure -> {};
 
+  /** See {@link TypedStateMachine#requireEqualState}. */
+  volatile boolean requiresEqualState;
+
   private final TypedMachine<?, ?> machine;
   private volatile @Nullable Observer observer;
   private volatile Findings findings = Findings.NONE;
+  private volatile Summary summary = Summary.NONE;
+  private final AtomicLong lastCommandIndex = new AtomicLong();
 
   Checks(TypedMachine<?, ?> machine) {
     this.machine = machine;
   }
 
   void load(SessionRows rows) throws IOException {
+    // The new state may have another history.
+    summary = Summary.NONE;
     byte[] row = rows.get(ROW);
     findings =
         row == null ? Findings.NONE : ((Operation.Found) Operation.CODEC.decode(row)).findings();
+  }
+
+  void onCommand(long index) {
+    lastCommandIndex.setRelease(index);
   }
 
   void apply(Operation.Check entry, long index) throws Exception {
@@ -80,6 +92,7 @@ final class Checks implements CheckControl {
   }
 
   private View view() throws Exception {
+    boolean bindsState = requiresEqualState && !(machine instanceof Checked);
     long format =
         hash(
             Encoding.bytes(
@@ -91,9 +104,16 @@ final class Checks implements CheckControl {
                   for (long step : machine.schemaFingerprints()) {
                     out.writeLong(step);
                   }
+                  // While requireEqualState() is deployed, members without it must not look odd.
+                  if (bindsState) {
+                    out.writeInt(StateHasher.FORMAT);
+                  }
                 }));
     // The header has the count and the checksum of all rows, so they need not be copied.
     long sessions = hash(machine.table.rows.header());
+    if (bindsState) {
+      return new View(format, sessions, hashOf((TypedStateMachine<?, ?, ?>) machine));
+    }
     try {
       return new View(
           format,
@@ -110,6 +130,10 @@ final class Checks implements CheckControl {
     if (!(machine instanceof TypedStateMachine<?, ?, ?> onHeap && onHeap.hasDerivedState())) {
       return null;
     }
+    return hashOf(onHeap);
+  }
+
+  private static Snapshot hashOf(TypedStateMachine<?, ?, ?> onHeap) {
     Encoding.Content state = onHeap.stateContent();
     return out -> {
       Progress progress = out instanceof Progress listener ? listener : bytes -> {};
@@ -189,6 +213,21 @@ final class Checks implements CheckControl {
   @Override
   public Findings findings() {
     return findings;
+  }
+
+  @Override
+  public long lastCommandIndex() {
+    return lastCommandIndex.get();
+  }
+
+  @Override
+  public Summary summary() {
+    return summary;
+  }
+
+  @Override
+  public void setSummary(Summary summary) {
+    this.summary = summary;
   }
 
   @Override

@@ -269,6 +269,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
 
   private R execute(C command, long index) throws Exception {
     control.calls++;
+    checks.onCommand(index);
     table.replays.beginCommand();
     try {
       return aroundCommand(() -> applyAndBlame(command, index));

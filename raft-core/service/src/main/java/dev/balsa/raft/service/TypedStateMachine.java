@@ -48,6 +48,19 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
   }
 
   /**
+   * Declares that {@link #state} must be equal on all members. A state check then reports a
+   * difference as {@code replicas-differ}, and makes a minority odd; by default it only warns. Call
+   * this in the constructor. A rolling deploy can add or remove the call.
+   *
+   * <p>With a derived codec, the order of a component declared as {@code Map} or {@code Set} does
+   * not count, and that of other collections does. Your own codec must write equal bytes for equal
+   * states. Has no effect on a machine that implements {@link Checked}.
+   */
+  protected final void requireEqualState() {
+    checks.requiresEqualState = true;
+  }
+
+  /**
    * The current state, as an immutable value or a copy: another thread encodes it while further
    * commands are applied. Copy nested collections too. With a derived codec, maps and sets keep the
    * order that they have here; {@code Map.copyOf} and {@code Set.copyOf} lose it.

@@ -136,7 +136,8 @@ class DiagnosisTest {
                         THREE,
                         CatalogReport.NONE,
                         List.of(),
-                        kept))
+                        kept,
+                        List.of()))
             .toList();
     Problem problem = only(Diagnosis.of(reports, List.of()));
     assertThat(problem.next().action()).isEqualTo(Step.Action.MOUNT_DATA);
@@ -369,6 +370,7 @@ class DiagnosisTest {
                       THREE,
                       CatalogReport.NONE,
                       List.of(details),
+                      List.of(),
                       List.of());
                 })
             .toList();
@@ -390,6 +392,7 @@ class DiagnosisTest {
             List.of(),
             CatalogReport.NONE,
             List.of(details),
+            List.of(),
             List.of());
     assertThat(only(Diagnosis.of(List.of(report), List.of())).next())
         .hasToString("balsa-admin skip 50 --group 1");
@@ -407,6 +410,7 @@ class DiagnosisTest {
       Codec.BYTES.write(Arrays.copyOf(known, known.length + 8), out);
       out.writeInt(0);
       out.writeInt(0);
+      out.writeInt(1);
       out.writeInt(1);
       Codec.BYTES.write(Codec.of(CatalogReport.class).encode(CatalogReport.NONE), out);
       if (isLater) {

@@ -159,7 +159,8 @@ final class OneGroupSite {
         connected,
         own.catalog,
         own.details.values(),
-        own.copies);
+        own.copies,
+        List.copyOf(own.checks.values()));
   }
 
   List<Problem> problemsNow() {

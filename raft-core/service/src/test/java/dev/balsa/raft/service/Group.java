@@ -7,7 +7,10 @@ import dev.balsa.raft.contract.MemoryLogEngine;
 import dev.balsa.raft.contract.MemoryNetwork;
 import dev.balsa.raft.contract.MemoryTransport;
 import dev.balsa.raft.node.Agent;
+import dev.balsa.raft.node.HostMetrics;
 import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.Metric;
+import dev.balsa.raft.node.MetricVisitor;
 import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
@@ -20,6 +23,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -27,6 +31,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 
 /** Three members in memory, turned by hand. */
 final class Group {
@@ -154,6 +159,27 @@ final class Group {
     return TypedClient.ofMembers(
         Codec.LONG,
         () -> Arrays.stream(ids).mapToObj(nodes::get).filter(Objects::nonNull).toList());
+  }
+
+  long gauge(long id, String name) {
+    Map<String, LongSupplier> gauges = new HashMap<>();
+    nodes
+        .get(id)
+        .metrics()
+        .visit(
+            new MetricVisitor() {
+              @Override
+              public void counter(Metric metric, LongSupplier value) {}
+
+              @Override
+              public void gauge(Metric metric, LongSupplier value) {
+                gauges.put(metric.name(), value);
+              }
+
+              @Override
+              public void histogram(Metric metric, HostMetrics.Histogram values) {}
+            });
+    return gauges.get(name).getAsLong();
   }
 
   long lastCommit() {

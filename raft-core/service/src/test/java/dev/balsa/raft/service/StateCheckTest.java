@@ -8,8 +8,6 @@ import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.HostMetrics;
 import dev.balsa.raft.node.Members;
-import dev.balsa.raft.node.Metric;
-import dev.balsa.raft.node.MetricVisitor;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftHost;
@@ -34,7 +32,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -124,28 +121,6 @@ class StateCheckTest {
     group.run(Duration.ofSeconds(3));
   }
 
-  private long gauge(long id, String name) {
-    Map<String, LongSupplier> gauges = new HashMap<>();
-    group
-        .nodes
-        .get(id)
-        .metrics()
-        .visit(
-            new MetricVisitor() {
-              @Override
-              public void counter(Metric metric, LongSupplier value) {}
-
-              @Override
-              public void gauge(Metric metric, LongSupplier value) {
-                gauges.put(metric.name(), value);
-              }
-
-              @Override
-              public void histogram(Metric metric, HostMetrics.Histogram values) {}
-            });
-    return gauges.get(name).getAsLong();
-  }
-
   /** Begins a check on the leader, and lets every replica take its view but not hash it. */
   private CompletableFuture<StateCheck> beginHeldCheck() {
     group.heldAgent = "check";
@@ -168,21 +143,21 @@ class StateCheckTest {
     group.run(Duration.ofSeconds(1));
     for (long id : Group.IDS) {
       assertThat(group.nodes.get(id).oddMembers()).containsExactly(2L);
-      assertThat(gauge(id, "odd_member")).isEqualTo(2);
-      assertThat(gauge(id, "groups_diverged")).isEqualTo(1);
-      assertThat(gauge(id, "groups_odd")).isEqualTo(id == 2 ? 1 : 0);
+      assertThat(group.gauge(id, "odd_member")).isEqualTo(2);
+      assertThat(group.gauge(id, "groups_diverged")).isEqualTo(1);
+      assertThat(group.gauge(id, "groups_odd")).isEqualTo(id == 2 ? 1 : 0);
     }
     assertThat(machine(2).events).doesNotContain("install");
 
     group.crash(2);
     group.run(Duration.ofSeconds(3));
     assertThat(check(1).verdict()).isEqualTo(Verdict.INCOMPLETE);
-    assertThat(gauge(1, "odd_member")).isEqualTo(2);
+    assertThat(group.gauge(1, "odd_member")).isEqualTo(2);
     edits.clear();
     group.start(2);
     assertThat(check(1).verdict()).isEqualTo(Verdict.EQUAL);
     group.run(Duration.ofSeconds(1));
-    Group.IDS.forEach(id -> assertThat(gauge(id, "groups_diverged")).isZero());
+    Group.IDS.forEach(id -> assertThat(group.gauge(id, "groups_diverged")).isZero());
   }
 
   @Test
@@ -196,8 +171,8 @@ class StateCheckTest {
     assertThat(check.verdict()).isEqualTo(Verdict.UNDECIDED);
     assertThat(check.members(Outcome.NOT_COMPARED)).containsExactly(down);
     assertThat(group.nodes.get(leader).undecidedMembers()).hasSize(2).doesNotContain(down);
-    assertThat(gauge(leader, "groups_diverged")).isEqualTo(1);
-    assertThat(gauge(leader, "odd_member")).isZero();
+    assertThat(group.gauge(leader, "groups_diverged")).isEqualTo(1);
+    assertThat(group.gauge(leader, "odd_member")).isZero();
   }
 
   @Test
@@ -209,7 +184,7 @@ class StateCheckTest {
       StateCheck check = check(id);
       assertThat(check.verdict()).isEqualTo(id == 3 ? Verdict.EQUAL : Verdict.INCOMPLETE);
       assertThat(check.members(Outcome.EQUAL)).hasSize(id == 3 ? 3 : 2);
-      assertThat(gauge(id, "groups_diverged")).isZero();
+      assertThat(group.gauge(id, "groups_diverged")).isZero();
     }
   }
 
@@ -394,7 +369,7 @@ class StateCheckTest {
       group.restartAll();
       group.run(Duration.ofSeconds(15));
     }
-    assertThat(gauge(1, "odd_member")).isEqualTo(3);
+    assertThat(group.gauge(1, "odd_member")).isEqualTo(3);
   }
 
   @Test

@@ -71,6 +71,10 @@ record Answer(
     return new Answer(stage, progress, format, sessions, "", text);
   }
 
+  Answer withoutSessions() {
+    return new Answer(stage, progress, format, 0, text, derivedHash);
+  }
+
   /** With {@code DONE}, the hash of the state, binding or not; empty if there is none. */
   String stateHash() {
     return text + derivedHash;

@@ -12,8 +12,10 @@ import dev.balsa.raft.node.request.Proposal;
 import dev.balsa.raft.node.request.RequestInbox;
 import dev.balsa.raft.node.sched.RequestGate;
 import dev.balsa.raft.spi.CheckControl;
+import dev.balsa.raft.spi.CheckControl.Findings;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.NullMarked;
@@ -41,6 +43,8 @@ final class CheckRun {
     RECORD
   }
 
+  final boolean isEarly;
+
   private final HostContext context;
   private final MemberQueries queries;
   private final RequestInbox requests;
@@ -53,7 +57,7 @@ final class CheckRun {
   private long index;
   private @Nullable Gathering gathering;
 
-  /** The result without the comparison of a derived {@code state()}. */
+  /** The result from which the findings are updated. */
   private @Nullable StateCheck binding;
 
   private @Nullable StateCheck result;
@@ -66,7 +70,9 @@ final class CheckRun {
       MemberQueries queries,
       RequestInbox requests,
       CheckControl control,
+      boolean isEarly,
       long now) {
+    this.isEarly = isEarly;
     this.context = context;
     this.queries = queries;
     this.requests = requests;
@@ -113,11 +119,6 @@ final class CheckRun {
     return null;
   }
 
-  /** Whether the result has a difference that only a derived {@code state()} has shown. */
-  boolean hasDerivedDifference() {
-    return !Objects.equals(result, binding);
-  }
-
   private void enter(Step next, long now) {
     step = next;
     stepBegan = now;
@@ -157,8 +158,16 @@ final class CheckRun {
     if (hasCollided && retries++ < MAX_RETRIES) {
       enter(Step.START, now);
     } else {
-      binding = Comparison.of(index, status.membership(), answers);
-      result = DerivedComparison.refine(binding, answers);
+      if (isEarly) {
+        Map<Long, Answer> states = new TreeMap<>(answers);
+        states.replaceAll((member, answer) -> answer.withoutSessions());
+        StateCheck byState = Comparison.of(index, status.membership(), states);
+        result = SoftDifference.SESSIONS.mark(SoftDifference.STATE.mark(byState, answers), answers);
+        binding = result;
+      } else {
+        binding = Comparison.of(index, status.membership(), answers);
+        result = SoftDifference.STATE.mark(binding, answers);
+      }
       retries = 0;
       record();
     }
@@ -166,9 +175,10 @@ final class CheckRun {
 
   private void record() {
     StateCheck found = Objects.requireNonNull(binding);
-    propose(
-        Step.RECORD,
-        control.findingsEntry(Comparison.update(control.findings(), found, beganMillis)));
+    Findings before = control.findings();
+    // The regular check is scheduled from this time, also by leaders of earlier releases.
+    long millis = isEarly ? before.epochMillis() : beganMillis;
+    propose(Step.RECORD, control.findingsEntry(Comparison.update(before, found, millis)));
   }
 
   private void propose(Step next, byte[] entry) {

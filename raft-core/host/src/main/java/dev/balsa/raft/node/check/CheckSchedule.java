@@ -29,7 +29,8 @@ final class CheckSchedule {
 
   /** Also if the last check is dated in a later period, by a clock that was wrong. */
   boolean isDue(Findings last, long now) {
-    return last.index() == 0 || periodOf(last.epochMillis()) != periodOf(now);
+    // Early checks leave the time as it is.
+    return last.epochMillis() == 0 || periodOf(last.epochMillis()) != periodOf(now);
   }
 
   private long periodOf(long time) {

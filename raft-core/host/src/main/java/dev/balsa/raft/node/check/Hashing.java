@@ -49,12 +49,16 @@ final class Hashing extends Task {
 
   private volatile boolean hasYielded;
 
+  /** The time that it took to get the view, less the pauses so far. */
+  private long extraNanos;
+
   private final CountDownLatch cancelled = new CountDownLatch(1);
 
   /** Held while the view is in use. */
   private final Object inUse = new Object();
 
-  Hashing(HostContext context, View view, Consumer<Answer> onEnd) {
+  Hashing(HostContext context, View view, long viewNanos, Consumer<Answer> onEnd) {
+    this.extraNanos = viewNanos;
     this.context = context;
     this.untaken = new AtomicReference<>(view);
     this.onEnd = onEnd;
@@ -65,7 +69,12 @@ final class Hashing extends Task {
     synchronized (inUse) {
       View view = untaken.getAndSet(null);
       if (view != null) {
-        end(view, hash(view));
+        long began = context.clock.nanoTime();
+        Answer answer = hash(view);
+        long now = context.clock.nanoTime();
+        context.checkBudget.onHashed(
+            now, now - began + extraNanos, context.state.healthyGroups.get());
+        end(view, answer);
       }
     }
   }
@@ -163,8 +172,10 @@ final class Hashing extends Task {
       context.metrics.stateCheckBytes.add(length);
       if (bytes >= pauseAt) {
         pauseAt = bytes + SLICE_BYTES;
-        pause(Math.min(context.clock.nanoTime() - sliceBegan, MAX_PAUSE_NANOS));
+        long sliceEnded = context.clock.nanoTime();
+        pause(Math.min(sliceEnded - sliceBegan, MAX_PAUSE_NANOS));
         sliceBegan = context.clock.nanoTime();
+        extraNanos -= sliceBegan - sliceEnded;
       }
       if (isCancelled()) {
         throw new IOException("the state check was cancelled");

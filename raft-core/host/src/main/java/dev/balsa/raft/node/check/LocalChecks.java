@@ -11,7 +11,9 @@ import dev.balsa.raft.spi.CheckControl;
 import dev.balsa.raft.spi.StateMachine.Snapshot;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.Callable;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,6 +38,7 @@ final class LocalChecks implements CheckControl.Observer {
   private final CheckControl control;
   private final HeapViews views;
   private volatile boolean hashesDerivedState;
+  private volatile OptionalLong hashedBytes = OptionalLong.empty();
 
   // Guarded by this. By check id; the one that was asked about last is last.
   private final Map<Long, Answer> checks = new LinkedHashMap<>(2, 0.75f, true);
@@ -47,6 +50,11 @@ final class LocalChecks implements CheckControl.Observer {
     this.group = group;
     this.control = control;
     this.views = views;
+  }
+
+  /** The size of the state when this replica last hashed it; empty before the first time. */
+  OptionalLong hashedBytes() {
+    return hashedBytes;
   }
 
   /** Sets the group's feature level, before a check is announced. */
@@ -129,8 +137,8 @@ final class LocalChecks implements CheckControl.Observer {
       return;
     }
     if (view.state() != null) {
-      views.onViewed("canonicalState()", before);
-      start(new Hashing(context, view, answer -> onHashed(id, answer)));
+      views.onViewed("canonicalState() or state()", before);
+      start(id, view, before, UnaryOperator.identity());
       return;
     }
     // Releases that hash a derived state differently must not be compared.
@@ -143,10 +151,10 @@ final class LocalChecks implements CheckControl.Observer {
     }
     // The sessions are compared even if this hash fails, or a restore cancels it.
     start(
-        new Hashing(
-            context,
-            new CheckControl.View(format, view.sessions(), derived),
-            end -> onHashed(id, derivedAnswer(end, sessionsOnly))));
+        id,
+        new CheckControl.View(format, view.sessions(), derived),
+        before,
+        end -> derivedAnswer(end, sessionsOnly));
   }
 
   private static Answer derivedAnswer(Answer end, Answer sessionsOnly) {
@@ -169,7 +177,14 @@ final class LocalChecks implements CheckControl.Observer {
     }
   }
 
-  private void start(Hashing task) {
+  private void start(
+      long id, CheckControl.View view, long beganNanos, UnaryOperator<Answer> toAnswer) {
+    Hashing task =
+        new Hashing(
+            context,
+            view,
+            context.clock.nanoTime() - beganNanos,
+            end -> onHashed(id, toAnswer.apply(end)));
     synchronized (this) {
       hashing = task;
       if (isStopped) {
@@ -203,6 +218,9 @@ final class LocalChecks implements CheckControl.Observer {
   }
 
   private synchronized void onHashed(long id, Answer answer) {
+    if (answer.stage() == Stage.DONE && !answer.stateHash().isEmpty()) {
+      hashedBytes = OptionalLong.of(answer.progress());
+    }
     hashing = null;
     views.endCheck();
     remember(id, answer);

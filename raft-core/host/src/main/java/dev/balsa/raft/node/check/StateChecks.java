@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.check;
 
-import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.RoleType;
@@ -13,11 +12,9 @@ import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HeapViews;
 import dev.balsa.raft.node.context.HostContext;
-import dev.balsa.raft.node.context.Runbook;
 import dev.balsa.raft.node.context.Topics;
 import dev.balsa.raft.node.control.MemberQueries;
 import dev.balsa.raft.node.request.RequestInbox;
-import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.spi.CheckControl;
 import dev.balsa.raft.spi.CheckControl.Findings;
@@ -32,8 +29,6 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs this member's state checks one at a time, on request and as the leader periodically, and
@@ -43,8 +38,6 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 public final class StateChecks implements GroupPart {
-  private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
-
   private final HostContext context;
   private final GroupHandle group;
   private final GroupCore core;
@@ -52,6 +45,8 @@ public final class StateChecks implements GroupPart {
   private final RequestInbox requests;
   private final CheckControl control;
   private final LocalChecks local;
+  private final EarlyChecks early;
+  private final CheckReporter reporter;
   private final @Nullable CheckSchedule schedule;
   private @Nullable CheckRun run;
 
@@ -80,6 +75,9 @@ public final class StateChecks implements GroupPart {
     this.requests = requests;
     this.control = control;
     this.local = new LocalChecks(context, group, control, views);
+    this.early =
+        new EarlyChecks(context, group, control, local, views, core.status().appliedIndex());
+    this.reporter = new CheckReporter(context, group.id(), control);
     this.schedule =
         context.options.stateCheckInterval().isZero()
             ? null
@@ -123,16 +121,21 @@ public final class StateChecks implements GroupPart {
 
   private synchronized void maybeStart() {
     if (run == null && next != null) {
-      current = next;
+      early.postpone();
+      start(next, /* isEarly= */ false);
       next = null;
-      run = new CheckRun(context, queries, requests, control, group.ticks());
-      group.touch();
     }
+  }
+
+  private synchronized void start(CompletableFuture<StateCheck> result, boolean isEarly) {
+    current = result;
+    run = new CheckRun(context, queries, requests, control, isEarly, group.ticks());
+    group.touch();
   }
 
   @Override
   public long dueTick() {
-    return run == null ? scheduleAt : EACH_TICK;
+    return run == null ? Math.min(scheduleAt, early.dueTick()) : EACH_TICK;
   }
 
   @Override
@@ -141,6 +144,11 @@ public final class StateChecks implements GroupPart {
       advance(run, now);
     } else if (schedule != null && now >= scheduleAt) {
       consult(schedule, now);
+    } else if (now >= early.dueTick()) {
+      Status status = core.status();
+      if (early.maybeBegin(status, findings(status.membership()))) {
+        start(new CompletableFuture<>(), /* isEarly= */ true);
+      }
     }
   }
 
@@ -162,39 +170,14 @@ public final class StateChecks implements GroupPart {
     try {
       StateCheck result = running.advance(core.status(), now);
       if (result != null) {
-        context.metrics.stateChecks.add(1);
-        context.metrics.stateCheckWarnings.add(running.hasDerivedDifference() ? 1 : 0);
-        log(result, running.hasDerivedDifference());
+        reporter.onResult(result, running.isEarly);
         end(running, future -> future.complete(result));
       }
     } catch (CompletionException e) {
       Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
-      LOG.warn("{}: the state check could not run: {}", name(), cause.toString());
+      reporter.onFailure(cause, running.isEarly);
       end(running, future -> future.completeExceptionally(cause));
     }
-  }
-
-  private void log(StateCheck result, boolean hasDerivedDifference) {
-    if (!result.oddMembers().isEmpty() || result.verdict() == StateCheck.Verdict.UNDECIDED) {
-      LOG.error(
-          "{}: the replicas differ: {}. Nothing is replaced automatically; find out which state is right, then replace the wrong replicas"
-              + Runbook.REPLICAS_DIFFER.reference(),
-          name(),
-          result);
-    } else if (hasDerivedDifference) {
-      LOG.warn(
-          "{}: the replicas may have diverged: {}. Check that apply is deterministic (see docs/4-operate/runbook.md#only-state-differs)",
-          name(),
-          result);
-    } else if (!result.members(StateCheck.Outcome.FAILED).isEmpty()) {
-      LOG.warn("{}: state check: {}", name(), result);
-    } else {
-      LOG.info("{}: state check: {}", name(), result);
-    }
-  }
-
-  private String name() {
-    return "member " + MemberId.text(context.identity.member().id()) + ": group " + group.id();
   }
 
   private synchronized void end(CheckRun ended, Consumer<CompletableFuture<StateCheck>> how) {
@@ -203,11 +186,13 @@ public final class StateChecks implements GroupPart {
     group.applies().add(Task.of(() -> how.accept(future)));
     ended.close();
     run = null;
+    early.onCheckEnded();
     maybeStart();
   }
 
   @Override
   public void stop() {
+    early.postpone();
     if (run != null) {
       run.close();
     }

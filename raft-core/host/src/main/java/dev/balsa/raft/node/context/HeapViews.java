@@ -4,6 +4,7 @@ package dev.balsa.raft.node.context;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.node.sched.HostLogger;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,6 +32,7 @@ public final class HeapViews {
   private final HostContext context;
   private final long group;
   private final boolean isOnHeap;
+  private final LongSupplier storedBytes;
   private final long electionTicks;
 
   // Guarded by this.
@@ -48,11 +50,24 @@ public final class HeapViews {
 
   private boolean isCancelled;
 
-  public HeapViews(HostContext context, long group, boolean isOnHeap) {
+  public HeapViews(HostContext context, long group, boolean isOnHeap, LongSupplier storedBytes) {
+    this.storedBytes = storedBytes;
     this.context = context;
     this.group = group;
     this.isOnHeap = isOnHeap;
     this.electionTicks = context.options.electionTicks();
+  }
+
+  /**
+   * Estimates the size of the state. On the heap that comes from the last snapshot, and is for the
+   * loop. For a database it reads the disk, and is for a worker.
+   */
+  public long storedBytes() {
+    return storedBytes.getAsLong();
+  }
+
+  public boolean isOnHeap() {
+    return isOnHeap;
   }
 
   /**

@@ -107,6 +107,8 @@ public final class HostContext {
   /** For the hashing of state checks, which is slow on purpose and must hold up nothing else. */
   public final Mailbox checks = new Mailbox();
 
+  public final CheckBudget checkBudget = new CheckBudget();
+
   /** The parent of the durable state machines' directories; null if none was given. */
   public final @Nullable Path machineRoot;
 

@@ -121,6 +121,22 @@ public final class MachineDirectory {
     return root != null && Files.exists(new MachineDirectory(root, group).path);
   }
 
+  /** The size of a group's database files, without those that cannot be read now. */
+  public static long dataBytes(HostContext context, long group) {
+    return bytesIn(of(context, group).data());
+  }
+
+  private static long bytesIn(Path path) {
+    try {
+      return Files.isDirectory(path)
+          ? FileTrees.list(path).stream().mapToLong(MachineDirectory::bytesIn).sum()
+          : Files.size(path);
+    } catch (IOException e) {
+      // An open database deletes files at any time.
+      return 0;
+    }
+  }
+
   /** Whether this group's database belongs to an earlier log of this member. */
   public static boolean isOfFormerIncarnation(HostContext context, long group) throws IOException {
     return exists(context, group)

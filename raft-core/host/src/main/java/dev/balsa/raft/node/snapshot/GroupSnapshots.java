@@ -16,6 +16,7 @@ import dev.balsa.raft.node.context.SnapshotSupply;
 import dev.balsa.raft.node.durable.CheckpointServer;
 import dev.balsa.raft.node.durable.DurableMachine;
 import dev.balsa.raft.node.durable.Flusher;
+import dev.balsa.raft.node.durable.MachineDirectory;
 import dev.balsa.raft.node.durable.Marker;
 import dev.balsa.raft.node.request.SnapshotAsk;
 import dev.balsa.raft.node.sched.Backoff;
@@ -24,6 +25,7 @@ import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.node.snapshot.SnapshotSchedule.Reason;
 import dev.balsa.raft.node.storage.LogBudget;
 import dev.balsa.raft.node.storage.LogWorker;
+import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
@@ -114,7 +116,7 @@ public final class GroupSnapshots implements GroupPart {
     this.applier = applier;
     this.supply = new SnapshotSupply(context, group);
     this.durable = applier.durable();
-    this.views = new HeapViews(context, group.id(), durable == null);
+    this.views = new HeapViews(context, group.id(), durable == null, this::storedBytes);
     this.flusher = durable == null ? null : new Flusher(context, group, core, durable);
     this.checkpoints =
         durable == null ? null : new CheckpointServer(context, group, core, durable, supply);
@@ -466,6 +468,15 @@ public final class GroupSnapshots implements GroupPart {
   /** What a follower has to fetch if the entries that it needs are dropped. */
   public long stateBytes() {
     return Math.max(schedule.snapshotBytes(), checkpoints == null ? 0 : checkpoints.bytes());
+  }
+
+  /** See {@link HeapViews#storedBytes}. */
+  private long storedBytes() {
+    if (!views.isOnHeap()) {
+      return MachineDirectory.dataBytes(context, group.id());
+    }
+    MachineControl control = applier.control();
+    return schedule.snapshotBytes() - (control == null ? 0 : control.sessionBytes());
   }
 
   private long transferBytes() {
