@@ -31,18 +31,18 @@ final class Problems {
    *
    * @param problems the most urgent first
    */
-  record Result(List<Problem> problems, int toleratedFailures) {}
+  record Result(List<Problem> problems, int toleratedFailures, List<String> notices) {}
 
   static Result of(Calls calls) throws InterruptedException {
     Survey survey = calls.survey();
     if (!survey.twins.isEmpty()) {
-      return new Result(List.of(twins(survey)), 0);
+      return new Result(List.of(twins(survey)), 0, List.of());
     }
     List<Survey.Host> hosts = new ArrayList<>(survey.answered.values());
     for (Survey.Host other : survey.foreign) {
       // With one id on both sides these are two services, and neither may be called an accident.
       if (survey.answered.containsKey(other.report().getId()) || isOlder(other)) {
-        return new Result(List.of(twoServices(survey)), 0);
+        return new Result(List.of(twoServices(survey)), 0, List.of());
       }
       hosts.add(other);
     }
@@ -56,7 +56,8 @@ final class Problems {
             .problems();
     return new Result(
         found.isEmpty() ? votersWithoutLeader(survey) : found,
-        Diagnosis.toleratedFailures(reports));
+        Diagnosis.toleratedFailures(reports),
+        Diagnosis.notices(reports));
   }
 
   /** Either report may be the copy's, so no advice is based on them. */

@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.NullMarked;
 import picocli.CommandLine.Command;
@@ -45,7 +44,22 @@ final class ReplicaCommands {
 
   @Command(name = "check", description = "Compare the replicas of each group, one group at a time.")
   static final class Check extends OnGroup {
-    private static final Set<String> HARMLESS = Set.of("EQUAL", "NOT_COMPARED");
+    @Option(
+        names = "--strict",
+        description =
+            "Exit with 4 also if only state() differs, and with 1 if a replica was not compared.")
+    boolean isStrict;
+
+    private int exitStatus(ReplicaCheck replica) {
+      if (!replica.getOutcome().equals("NOT_COMPARED")) {
+        return replica.getOutcome().equals("EQUAL") ? 0 : 4;
+      }
+      if (!isStrict) {
+        return 0;
+      }
+      // Released servers report this difference in no other way.
+      return replica.getDetail().startsWith("state() differs") ? 4 : 1;
+    }
 
     @Override
     public Integer call() throws InterruptedException {
@@ -75,7 +89,7 @@ final class ReplicaCommands {
               replica.getStateHash(),
               replica.getSessionsHash(),
               replica.getDetail());
-          status = HARMLESS.contains(replica.getOutcome()) ? status : 4;
+          status = Math.max(status, exitStatus(replica));
         }
       }
       tool.terminal.print(table);

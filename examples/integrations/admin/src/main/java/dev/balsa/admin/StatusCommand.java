@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import picocli.CommandLine.Command;
 
@@ -20,6 +21,7 @@ import picocli.CommandLine.Command;
         "%nExit status: 0 healthy, 1 no host has reported, 2 usage error, 5 problems that end by themselves, 6 warning, 7 critical.")
 final class StatusCommand extends ReplicaCommands.Subcommand {
   private static final int MAX_STEPS_SHOWN = 4;
+  private static final int MAX_NOTICES_SHOWN = 10;
 
   @Override
   public Integer call() throws InterruptedException {
@@ -63,7 +65,17 @@ final class StatusCommand extends ReplicaCommands.Subcommand {
                 result.toleratedFailures(),
                 result.toleratedFailures() == 1 ? "failure" : "failures"),
         problems);
+    showNotices(result.notices());
     return status;
+  }
+
+  private void showNotices(List<String> notices) {
+    // Scripts take each JSON row for a problem.
+    Consumer<String> print = tool.terminal.isJson() ? tool.terminal::warn : this::line;
+    notices.stream().limit(MAX_NOTICES_SHOWN).forEach(each -> print.accept("notice: " + each));
+    if (notices.size() > MAX_NOTICES_SHOWN) {
+      print.accept("and " + (notices.size() - MAX_NOTICES_SHOWN) + " more notices");
+    }
   }
 
   private static int exitStatus(Problem problem) {
