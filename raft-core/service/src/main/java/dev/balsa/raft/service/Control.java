@@ -64,6 +64,8 @@ final class Control implements MachineControl {
   private volatile int publishedVersion = 1;
   private volatile int publishedSessions;
   private volatile long publishedSessionBytes;
+  private volatile long publishedLiveBytes;
+  private volatile @Nullable Holdings publishedHoldings;
   volatile SessionLimits publishedLimits = SessionLimits.DEFAULT;
 
   Control(TypedMachine<?, ?> machine, Shapes shapes) {
@@ -228,6 +230,8 @@ final class Control implements MachineControl {
     SessionRows rows = machine.table.rows;
     publishedSessions = rows.sessions();
     publishedSessionBytes = rows.bytes();
+    publishedLiveBytes = rows.liveBytes();
+    publishedHoldings = rows.holdings;
     publishedLimits = rows.limits;
   }
 
@@ -273,9 +277,20 @@ final class Control implements MachineControl {
   }
 
   @Override
+  public long liveSessionBytes() {
+    return publishedLiveBytes;
+  }
+
+  @Override
+  public Optional<Share> fullestSessionShare() {
+    Holdings holdings = publishedHoldings;
+    return holdings == null ? Optional.empty() : holdings.fullest(publishedLimits);
+  }
+
+  @Override
   public boolean isSessionTableFull() {
     SessionLimits limits = publishedLimits;
-    return publishedSessions >= limits.maxSessions || publishedSessionBytes >= limits.maxBytes;
+    return publishedSessions >= limits.maxSessions || publishedLiveBytes >= limits.maxBytes;
   }
 
   @Override

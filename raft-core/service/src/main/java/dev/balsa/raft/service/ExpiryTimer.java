@@ -5,6 +5,7 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.spi.MachineControl.CheckedEntry;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -13,17 +14,29 @@ import org.jspecify.annotations.Nullable;
  * interval on the host's monotonic clock and proposes a tick. An outage or a clock jump of any
  * length therefore counts as one interval. It stops when the table is empty or the node stops.
  *
+ * <p>With many keys, it also ticks within the interval, as {@link TickBudget} asks. Each such tick
+ * states the time since the interval's start, so their round trips do not slow the clock.
+ *
  * <p>Each state machine has one, which all clients of that member share. It is not replicated.
  *
  * <p><b>Threads.</b> Any.
  */
 @NullMarked
 final class ExpiryTimer {
-  /** Doubles with each tick, so that a process that restarts often still gets its time counted. */
+  /** The latest one, which the table writes; null while that is empty. */
+  volatile @Nullable Reading reading;
+
+  /** Doubles each time, so that a process that restarts often still gets its time counted. */
   private long intervalMillis = 1000;
 
-  private Operation.@Nullable Tick pending;
+  private @Nullable Interval interval;
   private @Nullable CompletableFuture<Void> delay;
+
+  /** The reading for which the delay was chosen; null if the next result should choose again. */
+  private @Nullable Reading planned;
+
+  /** From the end of the delay until the tick's outcome. */
+  private boolean isTicking;
 
   /** What a tick has to wait for in addition; null if nothing. */
   private @Nullable Pause pause;
@@ -38,8 +51,33 @@ final class ExpiryTimer {
     }
   }
 
-  /** The clock's reading after an entry, the limits then, and the member's timer. */
-  record Reading(ExpiryTimer timer, long nowMillis, SessionLimits limits) {
+  /** The session clock had reached {@code from} when the host's clock read {@code startNanos}. */
+  private record Interval(long from, long millis, long startNanos) {
+    long end() {
+      return from + millis;
+    }
+
+    /** The highest time that a tick may state by now. */
+    long reached(RaftNode<?> node) {
+      long elapsed = TimeUnit.NANOSECONDS.toMillis(node.clock().nanoTime() - startNanos);
+      return from + Math.min(millis, elapsed);
+    }
+
+    /** False once it is over, another member is ahead of it, or the table has been replaced. */
+    boolean canAdvance(Reading clock, RaftNode<?> node) {
+      long now = clock.nowMillis();
+      return millis <= clock.maxTickMillis() && from <= now && now < end() && now <= reached(node);
+    }
+  }
+
+  /**
+   * The clock's reading after an entry, the limits then, and the member's timer.
+   *
+   * @param stopMillis the time that the next tick should not pass
+   * @param wantsTick whether that tick should come at once
+   */
+  record Reading(
+      ExpiryTimer timer, long nowMillis, SessionLimits limits, long stopMillis, boolean wantsTick) {
     /** The longest tick that counts. */
     long maxTickMillis() {
       return limits.tickMillis();
@@ -48,7 +86,7 @@ final class ExpiryTimer {
 
   static <R> void onApplied(RaftNode<Applied<R>> node, Applied<R> applied) {
     if (applied.clock != null) {
-      applied.clock.timer().maybeSchedule(node, applied.clock);
+      applied.clock.timer().maybeSchedule(node, /* hasFailed= */ false);
     }
   }
 
@@ -59,42 +97,55 @@ final class ExpiryTimer {
     }
   }
 
-  private <R> void maybeSchedule(RaftNode<Applied<R>> node, Reading clock) {
-    Operation.Tick tick;
+  private void maybeSchedule(RaftNode<?> node, boolean hasFailed) {
     CompletableFuture<Void> replaced;
     CompletableFuture<Void> started;
     synchronized (this) {
-      if (pending != null && pending.millis() <= clock.maxTickMillis()) {
+      Reading clock = reading;
+      if (clock == null || isTicking || clock.equals(planned)) {
         return;
       }
-      tick = new Operation.Tick(clock.nowMillis(), Math.min(intervalMillis, clock.maxTickMillis()));
-      started = node.after(Duration.ofMillis(tick.millis()));
+      if (interval == null || !interval.canAdvance(clock, node)) {
+        long millis = Math.min(intervalMillis, clock.maxTickMillis());
+        interval = new Interval(clock.nowMillis(), millis, node.clock().nanoTime());
+      }
+      long wanted = clock.wantsTick() ? clock.nowMillis() + 1 : clock.stopMillis();
+      // Without a leader, short ticks would fail in a busy loop. They resume with the next result.
+      long due = hasFailed ? interval.end() : Math.min(interval.end(), wanted);
+      planned = hasFailed ? null : clock;
+      started = node.after(Duration.ofMillis(due - interval.reached(node)));
       replaced = delay;
       delay = started;
-      pending = tick;
     }
     if (replaced != null) {
       replaced.cancel(false);
     }
-    var unused =
-        started.whenComplete(
-            (none, failure) -> {
-              if (failure == null) {
-                proposeAfterPause(node, clock, tick);
-              } else {
-                release(tick);
-              }
-            });
+    var unused = started.whenComplete((none, failure) -> onDelayEnded(node, started, failure));
   }
 
-  private <R> void proposeAfterPause(
-      RaftNode<Applied<R>> node, Reading clock, Operation.Tick tick) {
+  @SuppressWarnings("ReferenceEquality") // futures have no other equality
+  private void onDelayEnded(
+      RaftNode<?> node, CompletableFuture<Void> ended, @Nullable Throwable failure) {
+    synchronized (this) {
+      if (ended != delay) {
+        return;
+      }
+      isTicking = true;
+    }
+    if (failure == null) {
+      proposeAfterPause(node);
+    } else {
+      release(/* hasFailed= */ true);
+    }
+  }
+
+  private void proposeAfterPause(RaftNode<?> node) {
     Pause awaited;
     synchronized (this) {
       awaited = pause;
     }
     if (awaited == null || awaited.isOver) {
-      propose(node, clock, tick);
+      propose(node);
       return;
     }
     var unused =
@@ -103,35 +154,46 @@ final class ExpiryTimer {
                 (none, failure) -> {
                   if (failure == null) {
                     awaited.isOver = true;
-                    proposeAfterPause(node, clock, tick);
+                    proposeAfterPause(node);
                   } else {
-                    release(tick);
+                    release(/* hasFailed= */ true);
                   }
                 });
   }
 
-  private <R> void propose(RaftNode<Applied<R>> node, Reading clock, Operation.Tick tick) {
-    synchronized (this) {
-      intervalMillis = 2 * tick.millis();
-    }
+  private void propose(RaftNode<?> node) {
+    Operation.Tick tick = nextTick(node);
+    CompletableFuture<?> outcome =
+        tick == null
+            ? CompletableFuture.completedFuture(null)
+            : node.proposeChecked(CheckedEntry.of(Operation.CODEC.encode(tick)));
     var unused =
-        node.proposeChecked(CheckedEntry.of(Operation.CODEC.encode(tick)))
-            .whenComplete(
-                (applied, failure) -> {
-                  // Only now: a command applied just before the tick shows a reading that is stale.
-                  release(tick);
-                  if (failure == null) {
-                    onApplied(node, applied);
-                  } else {
-                    maybeSchedule(node, clock); // a stopped node refuses the delay, which ends this
-                  }
-                });
+        outcome.whenComplete(
+            (applied, failure) -> {
+              release(failure != null);
+              maybeSchedule(node, failure != null); // a stopped node refuses, which ends this
+            });
   }
 
-  private synchronized void release(Operation.Tick tick) {
-    if (tick.equals(pending)) {
-      pending = null;
-      delay = null;
+  /** Null if a tick would have no effect. */
+  private synchronized Operation.@Nullable Tick nextTick(RaftNode<?> node) {
+    Reading clock = reading;
+    if (clock == null || interval == null) {
+      return null;
+    }
+    intervalMillis = 2 * interval.millis();
+    long target = Math.min(interval.reached(node), clock.stopMillis());
+    return target > Math.max(interval.from(), clock.nowMillis())
+        ? new Operation.Tick(interval.from(), target - interval.from())
+        : null;
+  }
+
+  private synchronized void release(boolean hasFailed) {
+    isTicking = false;
+    planned = null;
+    delay = null;
+    if (hasFailed || reading == null) {
+      interval = null;
     }
   }
 }

@@ -142,13 +142,15 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
   @Override
   public final void importSnapshot(InputStream snapshot, long index) throws IOException {
     DataInputStream in = new DataInputStream(new BufferedInputStream(snapshot));
-    SessionRows imported = TypedStateMachine.readSessions(in);
+    NavigableMap<byte[], byte[]> rows = SessionRows.newMap();
+    TypedStateMachine.readSessions(in, rows::put);
+    SessionRows imported = SessionRows.load(rows::forEach);
     try {
       control.load(imported);
       control.settings.onState();
       replace(
           () -> {
-            importDatabase(in, imported.copy(), index);
+            importDatabase(in, rows, index);
             return index;
           });
       table.restore(imported);
@@ -283,9 +285,7 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
   }
 
   private SessionRows storedRows() throws Exception {
-    NavigableMap<byte[], byte[]> stored = SessionRows.newMap();
-    readSessionRows((key, value) -> stored.put(key.clone(), value.clone()));
-    return SessionRows.load(stored);
+    return SessionRows.load(this::readSessionRows);
   }
 
   private static IOException asIoException(Exception e) {

@@ -8,12 +8,11 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
+import java.io.OutputStream;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -92,22 +91,31 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
 
   @Override
   public final Snapshot snapshot() {
-    List<Map<byte[], byte[]>> pages = table.rows.view();
     Snapshot view = stateView();
+    Snapshot rows = table.rows.view();
+    byte[] header = table.rows.storedHeader();
+    int count = table.rows.size();
     int version = control.appliedVersion;
-    return stream -> {
-      DataOutputStream out = Streams.buffered(stream);
-      out.writeByte(VERSION);
-      out.writeInt(pages.stream().mapToInt(Map::size).sum());
-      for (Map<byte[], byte[]> page : pages) {
-        for (Map.Entry<byte[], byte[]> row : page.entrySet()) {
-          Encoding.writeBytes(row.getKey(), out);
-          Encoding.writeBytes(row.getValue(), out);
+    return new Snapshot() {
+      @Override
+      public void writeTo(OutputStream stream) throws IOException {
+        DataOutputStream out = Streams.buffered(stream);
+        out.writeByte(VERSION);
+        out.writeInt(header == null ? count : count + 1);
+        if (header != null) {
+          Encoding.writeBytes(SessionRows.HEADER, out);
+          Encoding.writeBytes(header, out);
+        }
+        rows.writeTo(out);
+        out.flush();
+        for (String component : SnapshotMode.write(view, stream)) {
+          warnOfDropped(component, version);
         }
       }
-      out.flush();
-      for (String component : SnapshotMode.write(view, stream)) {
-        warnOfDropped(component, version);
+
+      @Override
+      public void release() {
+        rows.release();
       }
     };
   }
@@ -160,7 +168,7 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
     // A state check's view would keep the old state on the heap.
     checks.releaseView();
     DataInputStream in = Streams.buffered(stream);
-    SessionRows rows = readSessions(in);
+    SessionRows rows = SessionRows.load(each -> readSessions(in, each));
     boolean isNew = !initial.hasChanged();
     initial.beforeChange(this::derivedState);
     control.load(rows);
@@ -176,12 +184,10 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
   }
 
   /** Reads a snapshot up to the start of the state. */
-  static SessionRows readSessions(DataInputStream in) throws IOException {
+  static void readSessions(DataInputStream in, BiConsumer<byte[], byte[]> rows) throws IOException {
     Encoding.requireVersion("the snapshot", in.readUnsignedByte(), VERSION);
-    NavigableMap<byte[], byte[]> stored = SessionRows.newMap();
     for (int left = Encoding.readCount(in); left > 0; left--) {
-      stored.put(Encoding.readBytes(in), Encoding.readBytes(in));
+      rows.accept(Encoding.readBytes(in), Encoding.readBytes(in));
     }
-    return SessionRows.load(stored);
   }
 }

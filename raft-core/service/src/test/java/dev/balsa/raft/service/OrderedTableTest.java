@@ -31,7 +31,7 @@ class OrderedTableTest {
   private String sessionRow() {
     SessionRows rows = ((TypedMachine<?, ?>) (Object) log.machine).table.rows;
     return HexFormat.of()
-        .formatHex(rows.get(rows.keysOf(SessionRows.SESSION, (key, row) -> true).get(0)));
+        .formatHex(rows.get(rows.stampedUntil(SessionRows.SESSION, Long.MAX_VALUE).get(0)));
   }
 
   @ParameterizedTest

@@ -76,7 +76,7 @@ class RecentRowsTest {
       assertThat(lazy.rows.bytes()).isEqualTo(eager.rows.bytes());
       if (index % 80 == 0) {
         lazy.rows.takeChanges().forEach((key, value) -> database.compute(key, (k, old) -> value));
-        assertThat(SessionRows.load(database).header()).isEqualTo(eager.rows.header());
+        assertThat(SessionRows.load(database::forEach).header()).isEqualTo(eager.rows.header());
       }
     }
   }

@@ -35,7 +35,7 @@ class RowChangesTest {
               });
       assertThat(rows.changedBytes()).isZero();
       // Loading checks every row against the header's checksum.
-      assertThat(SessionRows.load(database).bytes()).isEqualTo(rows.bytes());
+      assertThat(SessionRows.load(database::forEach).bytes()).isEqualTo(rows.bytes());
     }
   }
 }

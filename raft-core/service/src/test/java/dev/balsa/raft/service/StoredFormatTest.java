@@ -241,7 +241,7 @@ class StoredFormatTest {
         .hasToString("null at index 1 (duplicate)");
     assertThatThrownBy(table.applyCommand(malformed, 4, () -> "again")::value)
         .hasMessageContainingAll("RESULT_UNREADABLE", "applied at index 2");
-    assertThat(table.rows.keysOf(SessionRows.KEY, (key, row) -> true))
+    assertThat(table.rows.stampedUntil(SessionRows.KEY, Long.MAX_VALUE))
         .map(table.rows::get)
         .map(HEX::formatHex)
         .containsExactly(

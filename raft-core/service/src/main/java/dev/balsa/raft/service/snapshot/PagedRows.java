@@ -1,147 +1,139 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service.snapshot;
 
+import dev.balsa.raft.spi.StateMachine.Snapshot;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
-import java.util.Objects;
-import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.function.BiPredicate;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sorted rows of a session table, in pages. A snapshot shares the pages, and a later write
- * copies only the page that it changes. Commands so do not wait for a copy of the whole table.
+ * The sorted rows of a session table, in B+ trees. A key's first byte is the row's kind, and a
+ * value's first eight bytes are its time. Each node knows the lowest time below it, so a search for
+ * old rows visits only their pages, and its result does not depend on the order of insertion.
  *
- * <p><b>Threads.</b> The one that applies commands. Any thread may read the result of {@link
- * #share}.
+ * <p>Rows are packed into pages, because millions of small objects cause long GC pauses. Each odd
+ * kind shares a tree with the next, so the row of an expired key (4) reuses the space of that key
+ * (3). A view shares the trees, and until its release a write copies the nodes that it changes.
+ *
+ * <p><b>Threads.</b> The one that applies commands. Any thread may use a {@link #view}.
  */
 @NullMarked
 public final class PagedRows {
-  private static final int MAX_PAGE_ROWS = 256;
-  private static final byte[] LOWEST_KEY = {};
+  /** The lowest time of a kind without rows. */
+  public static final long NO_TIME = Long.MAX_VALUE;
 
-  private final Comparator<byte[]> order;
+  /** The root of each empty tree. It never changes. */
+  private static final RowNode EMPTY = new RowPage(0);
 
-  /** By a lower bound of their keys. No page is empty. */
-  private final NavigableMap<byte[], Page> pages;
+  /** Tree i holds the kinds 2i - 1 and 2i. */
+  private final List<RowNode> roots = new ArrayList<>();
 
+  private final AtomicInteger openViews = new AtomicInteger();
+  private long generation;
   private int size;
 
-  private static final class Page {
-    NavigableMap<byte[], byte[]> rows;
-    boolean isShared;
-
-    Page(NavigableMap<byte[], byte[]> rows) {
-      this.rows = rows;
-    }
-
-    NavigableMap<byte[], byte[]> writable() {
-      // Another thread may be writing a snapshot, which must not see later commands.
-      if (isShared) {
-        rows = new TreeMap<>(rows);
-        isShared = false;
-      }
-      return rows;
-    }
+  private static int treeOf(byte kind) {
+    return (Byte.toUnsignedInt(kind) + 1) / 2;
   }
 
-  /** The empty key must be the lowest in {@code order}. */
-  public PagedRows(Comparator<byte[]> order) {
-    this.order = order;
-    this.pages = new TreeMap<>(order);
+  private RowNode rootOf(byte kind) {
+    return treeOf(kind) < roots.size() ? roots.get(treeOf(kind)) : EMPTY;
   }
 
   public int size() {
     return size;
   }
 
+  /** A copy of the value, or null. */
   public byte @Nullable [] get(byte[] key) {
-    Map.Entry<byte[], Page> page = pages.floorEntry(key);
-    return page == null ? null : page.getValue().rows.get(key);
+    return rootOf(key[0]).get(key);
   }
 
-  /** Returns the previous value, or null. */
-  public byte @Nullable [] put(byte[] key, byte[] value) {
-    Map.Entry<byte[], Page> found = pages.floorEntry(key);
-    Page page = found == null ? addPage(LOWEST_KEY, new TreeMap<>(order)) : found.getValue();
-    byte[] old = page.writable().put(key, value);
-    size += old == null ? 1 : 0;
-    if (page.rows.size() > MAX_PAGE_ROWS) {
-      split(page);
+  /** Stores a row, or removes it if the value is null. Returns the previous value, or null. */
+  public byte @Nullable [] set(byte[] key, byte @Nullable [] value) {
+    int tree = treeOf(key[0]);
+    while (roots.size() <= tree) {
+      roots.add(EMPTY);
     }
+    RowNode root = writable(roots, tree);
+    byte[] old = root.set(key, value, this);
+    RowNode.Split split = root.maybeSplit();
+    if (split != null) {
+      List<RowNode> halves = List.of(root, split.upper());
+      roots.set(tree, new RowBranch(generation, halves, List.of(split.bound())));
+    } else if (root.isEmpty()) {
+      roots.set(tree, EMPTY);
+    }
+    size += (value == null ? 0 : 1) - (old == null ? 0 : 1);
     return old;
   }
 
-  private Page addPage(byte[] bound, NavigableMap<byte[], byte[]> rows) {
-    Page page = new Page(rows);
-    pages.put(bound, page);
-    return page;
-  }
-
-  private void split(Page page) {
-    byte[] middle = new ArrayList<>(page.rows.keySet()).get(MAX_PAGE_ROWS / 2);
-    SortedMap<byte[], byte[]> upper = page.rows.tailMap(middle);
-    addPage(middle, new TreeMap<>(upper));
-    upper.clear();
-  }
-
-  /** Returns the previous value, or null. */
-  public byte @Nullable [] remove(byte[] key) {
-    Map.Entry<byte[], Page> page = pages.floorEntry(key);
-    if (page == null) {
-      return null;
+  /** The node at this position, which is first replaced by a copy if it may be shared. */
+  RowNode writable(List<RowNode> nodes, int at) {
+    RowNode node = nodes.get(at);
+    // Another thread may be writing a snapshot, which must not see later commands.
+    if (node.equals(EMPTY) || (node.generation < generation && openViews.get() > 0)) {
+      node = node.copy(generation);
+      nodes.set(at, node);
     }
-    byte[] old = page.getValue().writable().remove(key);
-    size -= old == null ? 0 : 1;
-    if (page.getValue().rows.isEmpty()) {
-      pages.remove(page.getKey());
-    }
-    return old;
+    return node;
   }
 
-  /** The lowest key; null if there is no row. */
-  public byte @Nullable [] firstKey() {
-    Map.Entry<byte[], Page> page = pages.firstEntry();
-    return page == null ? null : page.getValue().rows.firstKey();
-  }
-
-  /** The highest key that is not above {@code key}; null if there is none. */
+  /** The highest key up to this one in its tree, so possibly of the other kind; or null. */
   public byte @Nullable [] floorKey(byte[] key) {
-    for (var page = pages.floorEntry(key); page != null; page = pages.lowerEntry(page.getKey())) {
-      byte[] found = page.getValue().rows.floorKey(key);
-      if (found != null) {
-        return found;
-      }
-    }
-    return null;
+    return rootOf(key[0]).floorKey(key);
   }
 
-  /** The keys from {@code first} to {@code last}, inclusive, of the rows that pass the filter. */
-  public List<byte[]> keys(byte[] first, byte[] last, BiPredicate<byte[], byte[]> filter) {
+  /** The keys from {@code first} to {@code last}, inclusive, which are of one kind and in order. */
+  public List<byte[]> keys(byte[] first, byte[] last) {
     List<byte[]> keys = new ArrayList<>();
-    byte[] bound = Objects.requireNonNullElse(pages.floorKey(first), first);
-    for (Page page : pages.subMap(bound, true, last, true).values()) {
-      for (var row : page.rows.subMap(first, true, last, true).entrySet()) {
-        if (filter.test(row.getKey(), row.getValue())) {
-          keys.add(row.getKey());
-        }
-      }
-    }
+    rootOf(first[0]).collectRange(first, last, keys);
     return keys;
   }
 
-  /** All pages in order. Later writes do not change them, and the caller must not. */
-  public List<Map<byte[], byte[]>> share() {
-    List<Map<byte[], byte[]>> shared = new ArrayList<>(pages.size());
-    for (Page page : pages.values()) {
-      page.isShared = true;
-      shared.add(page.rows);
+  /** The lowest time of this kind, or {@link #NO_TIME}. */
+  public long oldest(byte kind) {
+    return rootOf(kind).oldest(kind);
+  }
+
+  /** The lowest {@code limit} keys of this kind whose time is {@code millis} or less, in order. */
+  public List<byte[]> keysUntil(byte kind, long millis, int limit) {
+    List<byte[]> keys = new ArrayList<>();
+    rootOf(kind).collectUntil(kind, millis, limit, keys);
+    return keys;
+  }
+
+  /** Writes the rows as they are now, in the order of their keys. Takes constant time to create. */
+  public Snapshot view() {
+    generation++;
+    openViews.incrementAndGet();
+    return new View(List.copyOf(roots), openViews, new AtomicBoolean());
+  }
+
+  private record View(List<RowNode> roots, AtomicInteger openViews, AtomicBoolean isReleased)
+      implements Snapshot {
+    @Override
+    public void writeTo(OutputStream out) throws IOException {
+      for (int tree = 0; tree < roots.size(); tree++) {
+        roots.get(tree).write(2 * tree - 1, out);
+        roots.get(tree).write(2 * tree, out);
+      }
+      // Later commands may have changed the pages, and the snapshot would be corrupt.
+      if (isReleased.get()) {
+        throw new IOException("the snapshot was released too early; call release after writeTo");
+      }
     }
-    return shared;
+
+    @Override
+    public void release() {
+      if (!isReleased.getAndSet(true)) {
+        openViews.decrementAndGet();
+      }
+    }
   }
 }
