@@ -30,7 +30,8 @@ class LibraryRulesTest {
 
   @ArchTest static final ArchRule spi = mayUseOnly(".spi..", "", ".message..", ".model..");
 
-  @ArchTest static final ArchRule backup = mayUseOnly(".backup..", ".spi..", ".lease..");
+  @ArchTest
+  static final ArchRule backup = mayUseOnly(".backup..", ".spi..", ".lease..", ".model..");
 
   @ArchTest
   static final ArchRule theServiceLayerHasNoPackageCycle =

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.wal;
 
+import static dev.balsa.raft.model.GatedFeature.WITHDRAWALS;
+
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
@@ -108,7 +110,9 @@ final class LogReplacement {
   private static boolean hasGroupThatMayResume(StateLostException lost) {
     return lost.configurations().values().stream()
         .anyMatch(
-            last -> last.membership().featureLevel() >= 3 && last.membership().voters().size() > 1);
+            last ->
+                WITHDRAWALS.isOn(last.membership().featureLevel())
+                    && last.membership().voters().size() > 1);
   }
 
   /**

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.admin;
 
+import static dev.balsa.raft.model.GatedFeature.SHARD_INVENTORIES;
+
 import dev.balsa.remote.proto.AdminGrpc.AdminFutureStub;
 import dev.balsa.remote.proto.Empty;
 import dev.balsa.remote.proto.Placement;
@@ -148,7 +150,7 @@ final class Calls {
   }
 
   List<StoredReplica> unexpected() throws InterruptedException {
-    if (survey.group(0).getFeatureLevel() >= 3) {
+    if (SHARD_INVENTORIES.isOn(survey.group(0).getFeatureLevel())) {
       return placement().getUnexpectedList();
     }
     // Below that level each host knows only its own.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import static dev.balsa.raft.model.GatedFeature.SQL_TRANSACTIONS;
+
 import dev.balsa.jdbc.connection.Backend;
 import dev.balsa.jdbc.connection.LibraryRefusals;
 import dev.balsa.jdbc.connection.Rows;
@@ -37,7 +39,6 @@ import org.slf4j.LoggerFactory;
 @NullMarked
 final class ConnectionBackend implements Backend {
   private static final Logger LOG = LoggerFactory.getLogger(JdbcMachine.class);
-  private static final int TRANSACTIONS_LEVEL = 6;
   private static final int MAX_CAUSES = 32;
   private static final Object[] NO_PARAMETERS = {};
 
@@ -122,7 +123,7 @@ final class ConnectionBackend implements Backend {
   public boolean hasTransactions() {
     return isInCall.getAsBoolean()
         && (statements.get().currentIndex() == 0
-            || statements.get().featureLevel() >= TRANSACTIONS_LEVEL);
+            || SQL_TRANSACTIONS.isOn(statements.get().featureLevel()));
   }
 
   @Override

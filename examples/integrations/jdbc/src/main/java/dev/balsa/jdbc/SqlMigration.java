@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import static dev.balsa.raft.model.GatedFeature.NEW_COLUMN_REFUSALS;
+
 import dev.balsa.raft.service.GroupSettings;
 import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.service.RejectedException;
@@ -36,7 +38,7 @@ final class SqlMigration implements AutoCloseable {
   private final boolean isStrict;
 
   /** Whether rows refuse it in the further ways of feature level 5. */
-  private final boolean hasLevelFive;
+  private final boolean hasNewColumnRefusals;
 
   /** Whether writes are only prepared. */
   private final boolean isTrial;
@@ -45,7 +47,13 @@ final class SqlMigration implements AutoCloseable {
   private boolean hasFilledRows;
 
   SqlMigration(SqlDatabase database, Sql sql, SqlClock clock, GroupSettings settings) {
-    this(database, sql, clock, settings.isStrict(), settings.featureLevel() >= 5, false);
+    this(
+        database,
+        sql,
+        clock,
+        settings.isStrict(),
+        NEW_COLUMN_REFUSALS.isOn(settings.featureLevel()),
+        false);
   }
 
   /** For a {@link MigrationTrial}. */
@@ -58,9 +66,9 @@ final class SqlMigration implements AutoCloseable {
       Sql sql,
       SqlClock clock,
       boolean isStrict,
-      boolean hasLevelFive,
+      boolean hasNewColumnRefusals,
       boolean isTrial) {
-    this.hasLevelFive = hasLevelFive;
+    this.hasNewColumnRefusals = hasNewColumnRefusals;
     this.isTrial = isTrial;
     this.database = database;
     this.sql = sql;
@@ -101,7 +109,7 @@ final class SqlMigration implements AutoCloseable {
   }
 
   private List<String> generatedColumns() throws SQLException {
-    return sqlite != null && hasLevelFive ? sqlite.generatedColumns() : List.of();
+    return sqlite != null && hasNewColumnRefusals ? sqlite.generatedColumns() : List.of();
   }
 
   /** Whether a CREATE TABLE has put rows into its table, or has tried to. */
@@ -174,7 +182,7 @@ final class SqlMigration implements AutoCloseable {
         database.isH2()
             ? failure.getErrorCode() == H2_COLUMN_CONTAINS_NULL
             : SQLITE_COLUMN_ERRORS.stream().anyMatch(message::contains)
-                || (hasLevelFive
+                || (hasNewColumnRefusals
                     && statement.has(statement.objectAt(2) + 1, "ADD")
                     && SQLITE_NEW_COLUMN_ERRORS.stream().anyMatch(message::contains));
     if (statement.has(0, "ALTER") && isOfColumn) {
@@ -185,7 +193,7 @@ final class SqlMigration implements AutoCloseable {
     boolean readsRows =
         StepRules.fillsRows(statement)
             || statement.has(0, "SELECT")
-            || (hasLevelFive && database.isH2());
+            || (hasNewColumnRefusals && database.isH2());
     return violation == null && readsRows
         ? database.invalidData(sql, failure, statement)
         : violation;

@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Streams the rows that one read transaction sees, in an order that does not depend on the pages.
  *
- * @param hasLevelFive whether it includes {@link ShadowTables#lookalikes}, and leaves out the
+ * @param isComplete whether it includes {@link ShadowTables#lookalikes}, and leaves out the
  *     generated columns that are not stored. One can fail for a row, which hides the rest of its
  *     table
  */
 @NullMarked
-record SqliteState(SqlDatabase database, Sql reader, boolean hasLevelFive) implements Snapshot {
+record SqliteState(SqlDatabase database, Sql reader, boolean isComplete) implements Snapshot {
   @Override
   public void writeTo(OutputStream stream) throws IOException {
     DataOutputStream out = new DataOutputStream(new BufferedOutputStream(stream, 1 << 16));
@@ -34,7 +34,7 @@ record SqliteState(SqlDatabase database, Sql reader, boolean hasLevelFive) imple
       Set<String> tables = new TreeSet<>(database.tables(reader));
       tables.addAll(
           reader.strings("SELECT name FROM sqlite_master WHERE name = 'sqlite_sequence'"));
-      if (hasLevelFive) {
+      if (isComplete) {
         tables.addAll(ShadowTables.lookalikes(reader));
       }
       for (String table : tables) {
@@ -89,7 +89,7 @@ record SqliteState(SqlDatabase database, Sql reader, boolean hasLevelFive) imple
   }
 
   private String columns(String table) throws SQLException {
-    if (!hasLevelFive) {
+    if (!isComplete) {
       return "*";
     }
     return String.join(

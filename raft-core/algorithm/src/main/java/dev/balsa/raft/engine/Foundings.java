@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.engine;
 
+import static dev.balsa.raft.model.GatedFeature.FOUNDING_IDS;
+import static dev.balsa.raft.model.GatedFeature.GROUP_RECOVERY;
+
 import dev.balsa.raft.log.RaftLog;
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.AppendEntriesResponse;
@@ -126,7 +129,7 @@ public final class Foundings {
   /** At feature level 0 a leader may run commit 8b1a292, which appends commands at once. */
   private boolean allLeadersWait(long index) {
     Membership introduction = raft.changes().membershipAt(index);
-    return introduction.featureLevel() > 0 || introduction.isLevelPending();
+    return FOUNDING_IDS.isOn(introduction.featureLevel()) || introduction.isLevelPending();
   }
 
   /** Whether two entries at or after this index have the same term. */
@@ -180,7 +183,7 @@ public final class Foundings {
     long first = membership.founding().index();
     return first > membership.id().index()
         && Founding.generationOf(first) > 0
-        && membership.featureLevel() >= 3;
+        && GROUP_RECOVERY.isOn(membership.featureLevel());
   }
 
   /** Not earlier: after a crash the old founding would have a member that committed alone. */
@@ -259,7 +262,7 @@ public final class Foundings {
    */
   @Nullable Membership introduction(long index) {
     Membership current = raft.membership();
-    if (drawn == 0 || !own().isNone() || (current.featureLevel() == 0 && !isNew())) {
+    if (drawn == 0 || !own().isNone() || (!FOUNDING_IDS.isOn(current.featureLevel()) && !isNew())) {
       return null;
     }
     Membership next = current.withFounding(new Founding(drawn, index));

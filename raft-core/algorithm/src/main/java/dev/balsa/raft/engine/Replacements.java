@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.engine;
 
+import static dev.balsa.raft.model.GatedFeature.MEMBER_REPLACEMENT;
+
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.AppendEntriesResponse;
 import dev.balsa.raft.message.Heartbeat;
@@ -214,7 +216,7 @@ public final class Replacements {
       return false;
     }
     state = State.LOST;
-    if (raft.membership().featureLevel() >= 1) {
+    if (MEMBER_REPLACEMENT.isOn(raft.membership().featureLevel())) {
       answer(heartbeat, Kind.LOST_ENTRIES, heartbeat.term(), 0);
     } else {
       // All that level 0 can say. The leader cannot distinguish it from a delayed rejection.

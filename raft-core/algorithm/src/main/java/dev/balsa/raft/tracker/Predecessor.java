@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.tracker;
 
+import static dev.balsa.raft.model.GatedFeature.LEASE_ENDS_AT_REMOVAL;
+
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.AppendEntriesResponse;
 import dev.balsa.raft.message.Heartbeat;
@@ -20,8 +22,6 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class Predecessor {
-  /** From this level on, a leader has no lease once it has appended the loss of its own vote. */
-  private static final int REMOVAL_LEVEL = 3;
 
   private static final int MAX_TERMS = 256;
 
@@ -114,7 +114,7 @@ public final class Predecessor {
   private boolean hasRemovedItself(Membership latest) {
     return leader != null
         && latest.id().term() == term
-        && latest.featureLevel() >= REMOVAL_LEVEL
+        && LEASE_ENDS_AT_REMOVAL.isOn(latest.featureLevel())
         && !latest.isVoter(leader.id());
   }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.backup;
 
+import static dev.balsa.raft.model.GatedFeature.SHARD_INVENTORIES;
+
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
 import java.io.EOFException;
@@ -30,8 +32,6 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class BackupWriter implements Closeable {
-  /** The feature level from which a catalog can record a shard as lost. */
-  private static final int LOST_LEVEL = 3;
 
   private final OutputStream out;
   private final OutputStream target;
@@ -159,10 +159,10 @@ public final class BackupWriter implements Closeable {
       throw new IllegalArgumentException(
           "cannot leave out shards %s: the backup would not hold all of them anyway; name only existing shards, in a backup of the whole service"
               .formatted(omitted));
-    } else if (catalog.featureLevel() < LOST_LEVEL) {
+    } else if (!SHARD_INVENTORIES.isOn(catalog.featureLevel())) {
       throw new IllegalArgumentException(
           "leaving out a shard needs feature level %s, and the catalog is at level %s; raise it, or back up the shards one by one"
-              .formatted(LOST_LEVEL, catalog.featureLevel()));
+              .formatted(SHARD_INVENTORIES.level(), catalog.featureLevel()));
     }
     List<Long> held = listed.stream().filter(id -> !omitted.contains(id)).toList();
     omitted.addAll(catalog.omitted());

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.spi;
 
+import static dev.balsa.raft.model.GatedFeature.MEMBER_REPLACEMENT;
+
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
@@ -259,9 +261,9 @@ public final class DirectoryState {
       }
       // The level of a new group is not decided until its members are bound.
       hasLevelZero |=
-          membership.featureLevel() == 0
+          !MEMBER_REPLACEMENT.isOn(membership.featureLevel())
               && membership.members().stream().anyMatch(each -> each.memberId().incarnation() != 0);
-      hasLevelOne |= membership.featureLevel() > 0;
+      hasLevelOne |= MEMBER_REPLACEMENT.isOn(membership.featureLevel());
     }
     return hasLevelZero && !hasLevelOne
         ? "repair needs feature level 1, and this directory was last at level 0; if the level has been"

@@ -4,6 +4,7 @@ package dev.balsa.raft.diagnosis;
 import static dev.balsa.raft.diagnosis.ProblemKind.NO_LEADER;
 import static dev.balsa.raft.diagnosis.ProblemKind.REPLICA_FAILED;
 import static dev.balsa.raft.diagnosis.ProblemKind.STALE_DIRECTORY;
+import static dev.balsa.raft.model.GatedFeature.GROUP_RECOVERY;
 
 import dev.balsa.raft.diagnosis.Step.Action;
 import dev.balsa.raft.model.Founding;
@@ -24,7 +25,6 @@ import org.jspecify.annotations.Nullable;
 /** What the reports say of one group, and the remedies that several rules share. */
 @NullMarked
 final class GroupView {
-  private static final int RECOVERY_FEATURE_LEVEL = 3;
 
   /** Orders the replicas of one founding by how current their configurations are. */
   static final Comparator<ReplicaReport> LATEST =
@@ -200,7 +200,7 @@ final class GroupView {
 
   Step recoverFrom(ReplicaReport source) {
     List<Long> host = List.of(source.host());
-    if (source.level() < RECOVERY_FEATURE_LEVEL && !source.isOff()) {
+    if (!GROUP_RECOVERY.isOn(source.level()) && !source.isOff()) {
       return step(Action.FORCE, host);
     } else if (shard != null || id == Shards.CATALOG_GROUP) {
       return step(Action.RECOVER_FROM, host);
@@ -209,7 +209,7 @@ final class GroupView {
     } else if (source.has(STALE_DIRECTORY)
         && source.isOff()
         && !isOlderRelease(source)
-        && source.level() >= RECOVERY_FEATURE_LEVEL) {
+        && GROUP_RECOVERY.isOn(source.level())) {
       return step(Action.RECOVER_ALONE, host); // It runs until the others contradict it.
     }
     // The command needs a source that runs on its own log, in a release that accepts it.

@@ -9,6 +9,7 @@ import static dev.balsa.raft.diagnosis.ProblemKind.REPAIRING;
 import static dev.balsa.raft.diagnosis.ProblemKind.TOO_FEW_REPLICAS;
 import static dev.balsa.raft.diagnosis.ProblemKind.TWO_FOUNDINGS;
 import static dev.balsa.raft.diagnosis.ProblemKind.UNEXPECTED_REPLICA;
+import static dev.balsa.raft.model.GatedFeature.CHOSEN_GROUP_SIZES;
 
 import dev.balsa.raft.diagnosis.Step.Action;
 import dev.balsa.raft.model.Founding;
@@ -24,7 +25,6 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 record PlacementRules(ServiceRules service, GroupView group) {
   private static final int WANTED_VOTERS = 3;
-  private static final int CHOSEN_SIZE_LEVEL = 4;
 
   /** The hosts that run the group, although its leader does not count them as members. */
   void findStrangers() {
@@ -58,7 +58,7 @@ record PlacementRules(ServiceRules service, GroupView group) {
         && wanted.size() > group.voters.size()) {
       String detail =
           "since a recovery; to keep a smaller size, resize to that"
-              + (group.latest.level() < CHOSEN_SIZE_LEVEL ? " after 'raise-level'" : "");
+              + (!CHOSEN_GROUP_SIZES.isOn(group.latest.level()) ? " after 'raise-level'" : "");
       group.add(TOO_FEW_REPLICAS, group.voters, detail, group.step(Action.RESIZE, wanted));
     }
   }

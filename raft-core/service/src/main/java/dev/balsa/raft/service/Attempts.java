@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import static dev.balsa.raft.model.GatedFeature.CALLER_OWNERSHIP;
+import static dev.balsa.raft.model.GatedFeature.EXACT_EXPIRY;
+import static dev.balsa.raft.model.GatedFeature.ORDERED_SESSIONS;
+
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.Status;
@@ -53,12 +57,12 @@ final class Attempts {
     @Override
     public CompletableFuture<Applied<R>> make(RaftNode<Applied<R>> node) {
       Operation operation;
-      if (Operation.hasLevelTwo(node.status())) {
+      if (Operation.mayUse(node.status(), EXACT_EXPIRY)) {
         operation = new Operation.Fenced(fence, command);
       } else {
         operation = omitsFence ? command : new Operation.Retry(fence, command);
       }
-      if (owner != null && Operation.hasLevel(node.status(), 3)) {
+      if (owner != null && Operation.mayUse(node.status(), CALLER_OWNERSHIP)) {
         operation = Operation.owned(owner, operation);
       }
       omitsFence = false;
@@ -91,18 +95,17 @@ final class Attempts {
    * the level, so it catches up before it refuses.
    */
   record AtOrderedLevel<R>(Call.Attempt<R> attempt) implements Call.Attempt<R> {
-    private static final int LEVEL = 5;
 
     @Override
     public CompletableFuture<Applied<R>> make(RaftNode<Applied<R>> node) {
-      if (Operation.hasLevel(node.status(), LEVEL)) {
+      if (Operation.mayUse(node.status(), ORDERED_SESSIONS)) {
         return attempt.make(node);
       }
       return node.readIndex()
           .thenCompose(
               index -> {
                 Status status = node.status();
-                return Operation.hasLevel(status, LEVEL)
+                return Operation.mayUse(status, ORDERED_SESSIONS)
                     ? attempt.make(node)
                     : CompletableFuture.failedFuture(refusal(node.group(), status));
               });
@@ -111,13 +114,13 @@ final class Attempts {
     private static RefusedException refusal(long group, Status status) {
       Membership members = status.membership();
       String why =
-          members.featureLevel() >= LEVEL
+          ORDERED_SESSIONS.isOn(members.featureLevel())
               ? "open the ordered session after the membership change has committed"
               : "an ordered session needs feature level %s, and group %s is at level %s; start all members with this release of Balsa, then call raiseFeatureLevel()"
-                  .formatted(LEVEL, group, members.featureLevel());
+                  .formatted(ORDERED_SESSIONS.level(), group, members.featureLevel());
       // A new group gets its level with the entry that binds its founders to their directories.
       boolean mayPass =
-          members.featureLevel() >= LEVEL
+          ORDERED_SESSIONS.isOn(members.featureLevel())
               || members.members().stream().anyMatch(each -> each.memberId().incarnation() == 0);
       Refusal.Reason reason =
           mayPass ? Refusal.Reason.CHANGE_PENDING : Refusal.Reason.INVALID_CHANGE;
@@ -150,11 +153,11 @@ final class Attempts {
 
     private CompletableFuture<Applied<R>> make(RaftNode<Applied<R>> node, int reads) {
       Status status = node.status();
-      if (Operation.hasLevelTwo(status)) {
+      if (Operation.mayUse(status, EXACT_EXPIRY)) {
         return node.proposeChecked(
             CheckedEntry.of(Operation.CODEC.encode(new Operation.RestampingLimits(limits))));
       }
-      if (reads > 0 && status.membership().featureLevel() < 2) {
+      if (reads > 0 && !EXACT_EXPIRY.isOn(status.membership().featureLevel())) {
         return node.proposeChecked(
             CheckedEntry.of(Operation.CODEC.encode(new Operation.Limits(limits))));
       }

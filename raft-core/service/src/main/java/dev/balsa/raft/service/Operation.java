@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.model.GatedFeature;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.service.shape.Shapes;
 import dev.balsa.raft.spi.CheckControl.Findings;
@@ -207,15 +208,11 @@ sealed interface Operation {
     static final int KIND = 14;
   }
 
-  /** Whether a member with this status may propose the kinds that need feature level 2. */
-  static boolean hasLevelTwo(Status status) {
-    return hasLevel(status, 2);
-  }
-
-  static boolean hasLevel(Status status, int level) {
+  /** Whether a member with this status may propose the kinds that need this feature. */
+  static boolean mayUse(Status status, GatedFeature feature) {
     // An uncommitted raise may be lost, and the entry would then reach a member that cannot read
     // it.
-    return status.membership().featureLevel() >= level
+    return feature.isOn(status.membership().featureLevel())
         && status.membership().id().index() <= status.hardState().commit();
   }
 

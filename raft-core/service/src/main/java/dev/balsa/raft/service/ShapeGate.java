@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import static dev.balsa.raft.model.GatedFeature.RECORD_SHAPES;
+
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
@@ -107,7 +109,7 @@ final class ShapeGate {
    */
   private CompletableFuture<Boolean> afterFirstPoll(RaftNode<?> node) {
     int level = node.status().membership().featureLevel();
-    if (!settings.isNewGroup() || level == 1 || level == 2) {
+    if (!settings.isNewGroup() || (level > 0 && !RECORD_SHAPES.isOn(level))) {
       return CompletableFuture.completedFuture(true);
     }
     return afterHeldEntries(node);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import static dev.balsa.raft.model.GatedFeature.CALLER_OWNERSHIP;
+
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.OutcomeUnknownException;
@@ -363,7 +365,7 @@ public final class TypedClient<C, R> {
       return node -> node.proposeChecked(CheckedEntry.repeatable(entry));
     }
     return node -> {
-      if (Operation.hasLevel(node.status(), 3)) {
+      if (Operation.mayUse(node.status(), CALLER_OWNERSHIP)) {
         return node.proposeChecked(
             CheckedEntry.repeatable(Operation.CODEC.encode(Operation.owned(caller, operation))));
       }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
+import static dev.balsa.raft.model.GatedFeature.SHARD_INVENTORIES;
+
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
@@ -65,10 +67,10 @@ final class Administration {
     return this.<T>whenCurrent(
         task -> {
           int level = cluster.members().featureLevel();
-          if (level < Inventory.FEATURE_LEVEL) {
+          if (!SHARD_INVENTORIES.isOn(level)) {
             throw Catalog.invalid(
                 "%s needs feature level %s, and the catalog is at level %s; upgrade all hosts and raise the level"
-                    .formatted(call, Inventory.FEATURE_LEVEL, level));
+                    .formatted(call, SHARD_INVENTORIES.level(), level));
           }
           task.await(Dispatcher.NO_SHARD, cluster::keepsInventory, () -> step.accept(task));
         });

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
+import static dev.balsa.raft.model.GatedFeature.CHOSEN_GROUP_SIZES;
+
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupException;
 import dev.balsa.raft.backup.BackupPart;
@@ -174,8 +176,7 @@ final class CatalogBackup {
             groups.put(id, new RestoreLayout.Group(Cluster.sharedMembers(hosts), Optional.empty()));
           }
         });
-    boolean storesSizes =
-        backup.part(Shards.CATALOG_GROUP).featureLevel() >= ChosenSizes.FEATURE_LEVEL;
+    boolean storesSizes = CHOSEN_GROUP_SIZES.isOn(backup.part(Shards.CATALOG_GROUP).featureLevel());
     ChosenSizes sizes = storesSizes ? ChosenSizes.beforeRestore(old) : ChosenSizes.NONE;
     // What it knew of hosts and their replicas concerns the old cluster.
     old.restoreState(

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
+import static dev.balsa.raft.model.GatedFeature.SHARD_INVENTORIES;
+
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
@@ -94,7 +96,7 @@ record Cluster(
 
   /** Whether the commands of feature level 3 may be proposed. */
   boolean keepsInventory() {
-    return !catalog.inventories.isEmpty() || wantedLevel() >= Inventory.FEATURE_LEVEL;
+    return !catalog.inventories.isEmpty() || SHARD_INVENTORIES.isOn(wantedLevel());
   }
 
   /** An offline recovery of the catalog drops the other hosts, whose disks are then emptied. */

@@ -26,7 +26,6 @@ record Inventory(
     Set<Long> empty,
     Map<Long, Leftover> leftovers,
     List<Placement.Move> steps) {
-  static final int FEATURE_LEVEL = 3;
   static final Inventory NONE = new Inventory(Configuration.NONE, Set.of(), Map.of(), List.of());
 
   Inventory with(Configuration next) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
+import static dev.balsa.raft.model.GatedFeature.SHARD_INVENTORIES;
+
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.StoredLog;
 import dev.balsa.raft.shard.Leftover.Verdict;
@@ -127,7 +129,7 @@ final class Leftovers {
       return reportCleaned(id);
     } else if (cluster.keepsInventory()) {
       return followVerdict(id, copy, startIndex);
-    } else if (shard == null || cluster.members().featureLevel() >= Inventory.FEATURE_LEVEL) {
+    } else if (shard == null || SHARD_INVENTORIES.isOn(cluster.members().featureLevel())) {
       return null;
     } else if (copy.last().index() == 0 || (obsoleteBy(id) != null && !copy.votes())) {
       // Its own log shows that the group has gone on without its vote.

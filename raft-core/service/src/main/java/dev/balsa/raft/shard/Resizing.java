@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
+import static dev.balsa.raft.model.GatedFeature.CHOSEN_GROUP_SIZES;
+
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
@@ -153,7 +155,7 @@ record Resizing(Cluster cluster, Administration calls) {
                                 && !cluster.catalog().draining.contains(host))
                     .count();
     if (isChoice
-        && cluster.members().featureLevel() >= ChosenSizes.FEATURE_LEVEL
+        && CHOSEN_GROUP_SIZES.isOn(cluster.members().featureLevel())
         && Founding.generationOf(founding.index()) > 0
         && !sizes.with(id, voters).equals(sizes)) {
       calls.propose(task, new Change.ChooseSize(id, voters), none -> next.run());
@@ -191,7 +193,6 @@ record Resizing(Cluster cluster, Administration calls) {
    * @param byGroup the number of voters: 1 or 2
    */
   record ChosenSizes(Map<Long, Integer> byGroup) {
-    static final int FEATURE_LEVEL = 4;
     static final ChosenSizes NONE = new ChosenSizes(Map.of());
     static final Codec<ChosenSizes> CODEC = Codec.of(ChosenSizes.class);
     private static final int USUAL = 3;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
+import static dev.balsa.raft.model.GatedFeature.MIGRATIONS;
+
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
@@ -51,7 +53,7 @@ final class ShardMigration {
   boolean isServiceNew() {
     int supported = cluster.catalog().supportedVersion();
     return cluster.node().applicationVersion() < supported
-        && cluster.wantedLevel() >= MigrationControl.FEATURE_LEVEL
+        && MIGRATIONS.isOn(cluster.wantedLevel())
         && isNeededFor(supported)
         && cluster.catalog().shards.values().stream().allMatch(ShardMigration::isNew);
   }
@@ -84,11 +86,11 @@ final class ShardMigration {
     int level = cluster.wantedLevel();
     if (refusals.holds(node.group())) {
       return null;
-    } else if (level < MigrationControl.FEATURE_LEVEL) {
+    } else if (!MIGRATIONS.isOn(level)) {
       throw new IllegalStateException(
           "the migration to version %s needs feature level %s; raise the catalog's level"
-              .formatted(version, MigrationControl.FEATURE_LEVEL));
-    } else if (node.status().membership().featureLevel() < MigrationControl.FEATURE_LEVEL) {
+              .formatted(version, MIGRATIONS.level()));
+    } else if (!MIGRATIONS.isOn(node.status().membership().featureLevel())) {
       return node.raiseFeatureLevelTo(level);
     }
     // The read waits for an attempt whose outcome was unknown.

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
+import static dev.balsa.raft.model.GatedFeature.PERMANENT_SERVICE_ID;
+import static dev.balsa.raft.model.GatedFeature.SHARD_REPLACEMENT;
+
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupException;
 import dev.balsa.raft.backup.BackupPart;
@@ -33,7 +36,6 @@ record ShardRestore(
     LocalReplicas<?, ?> replicas,
     ReplicaReconciler<?, ?> reconciler) {
   private static final Logger LOG = LoggerFactory.getLogger(Shards.class);
-  private static final int REPLACE_LEVEL = 4;
 
   CompletableFuture<ShardInfo> restore(
       long id, Backup backup, Set<Long> stoppedHosts, RestoreOptions options) {
@@ -150,10 +152,10 @@ record ShardRestore(
 
   private void requireReplaceable(
       long id, Placement shard, Set<Long> stoppedHosts, Founding founding) {
-    if (cluster.wantedLevel() < REPLACE_LEVEL) {
+    if (!SHARD_REPLACEMENT.isOn(cluster.wantedLevel())) {
       throw Catalog.invalid(
           "restoring a deleted or live shard needs feature level %s, and the catalog is at level %s; upgrade all hosts and raise the level"
-              .formatted(REPLACE_LEVEL, cluster.wantedLevel()));
+              .formatted(SHARD_REPLACEMENT.level(), cluster.wantedLevel()));
     }
     // Such a host could go on serving the old data beside the restored shard.
     List<Long> unconfirmed =
@@ -240,7 +242,9 @@ record ShardRestore(
             .orElseThrow(() -> Catalog.invalid(backup + " does not hold shard " + id));
     int supported = cluster.catalog().supportedVersion();
     // Hosts can be rolled back to the catalog's level, and could not read data of a higher one.
-    int level = Math.max(part.featureLevel(), part.source().isPermanent() ? REPLACE_LEVEL : 0);
+    int level =
+        Math.max(
+            part.featureLevel(), part.source().isPermanent() ? PERMANENT_SERVICE_ID.level() : 0);
     if (level > cluster.members().featureLevel()
         || part.applicationVersion() > Math.min(supported, cluster.node().applicationVersion())) {
       throw Catalog.invalid(

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
+import static dev.balsa.raft.model.GatedFeature.APPLICATION_VERSIONS;
+import static dev.balsa.raft.model.GatedFeature.MIGRATIONS;
+
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
@@ -8,9 +11,7 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.shard.ShardInfo.Phase;
-import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.MachineControl.CheckedEntry;
-import dev.balsa.raft.spi.MigrationControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.util.List;
 import java.util.Map;
@@ -234,7 +235,7 @@ final class ShardSteps {
     int version = cluster.node().applicationVersion();
     return node.applicationVersion() < version
         && !cluster.catalog().refusals.holds(id)
-        && (cluster.wantedLevel() >= MigrationControl.FEATURE_LEVEL
+        && (MIGRATIONS.isOn(cluster.wantedLevel())
             || !new ShardMigration(cluster, shard, node).isNeededFor(version));
   }
 
@@ -246,8 +247,8 @@ final class ShardSteps {
     if (migration.isNeededFor(version)) {
       return migration.next(version);
     }
-    return status.membership().featureLevel() < MachineControl.FEATURE_LEVEL
-        ? node.raiseFeatureLevelTo(MachineControl.FEATURE_LEVEL)
+    return !APPLICATION_VERSIONS.isOn(status.membership().featureLevel())
+        ? node.raiseFeatureLevelTo(APPLICATION_VERSIONS.level())
         : node.proposeChecked(
             CheckedEntry.of(machine.machineControl().orElseThrow().versionEntry(version)));
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import static dev.balsa.raft.model.GatedFeature.EXACT_EXPIRY;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.message.AppendEntries;
@@ -150,7 +151,7 @@ class TimeToLiveTest {
     recordForwards(forwarded);
     group.crash(lagging);
     group.start(lagging);
-    assertThat(Operation.hasLevelTwo(group.nodes.get(lagging).status())).isFalse();
+    assertThat(Operation.mayUse(group.nodes.get(lagging).status(), EXACT_EXPIRY)).isFalse();
     group.await(follower.changeLimits(SessionLimits.DEFAULT));
     assertThat(forwarded).hasExactlyElementsOfTypes(Operation.RestampingLimits.class);
   }
@@ -334,7 +335,7 @@ class TimeToLiveTest {
             .get(group.leader())
             .changeMembership(MembershipChange.none().setPriority(group.leader(), 1));
     run(0.3);
-    assertThat(Operation.hasLevelTwo(group.nodes.get(group.leader()).status())).isFalse();
+    assertThat(Operation.mayUse(group.nodes.get(group.leader()).status(), EXACT_EXPIRY)).isFalse();
     CompletableFuture<?> limits = leader.changeLimits(SessionLimits.DEFAULT);
     run(0.5);
     assertThat(limits).isNotDone();

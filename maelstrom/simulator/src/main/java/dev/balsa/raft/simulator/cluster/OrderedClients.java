@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.cluster;
 
+import static dev.balsa.raft.model.GatedFeature.ORDERED_SESSIONS;
+
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.OrderedSession;
@@ -21,7 +23,6 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class OrderedClients {
-  private static final int FEATURE_LEVEL = 5;
   private static final int MAX_BURST = 5;
   private static final int MAX_OPEN = 20;
 
@@ -44,7 +45,7 @@ final class OrderedClients {
   void maybeCallAt(ShardReplica at) {
     ShardReplica.Run run = at.run();
     if (run == null
-        || run.node().status().membership().featureLevel() < FEATURE_LEVEL
+        || !ORDERED_SESSIONS.isOn(run.node().status().membership().featureLevel())
         || random.oneIn(2)) {
       return;
     }

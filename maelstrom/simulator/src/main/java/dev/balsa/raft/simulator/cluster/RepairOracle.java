@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.cluster;
 
+import static dev.balsa.raft.model.GatedFeature.ENTRY_REPAIR;
+import static dev.balsa.raft.model.GatedFeature.MEMBER_REPLACEMENT;
+
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.EntryType;
@@ -63,7 +66,7 @@ public record RepairOracle(World<?> world) {
         }
       }
       // At level 0 only a leader supplies entries, and a member that lacks one does not campaign.
-      if (world.configuration().featureLevel() == 0
+      if (!ENTRY_REPAIR.isOn(world.configuration().featureLevel())
           && !disk.corrupt().isEmpty()
           && sources.stream().noneMatch(source -> source.mayLead(disk))) {
         world.marks().on(Excuse.LEVEL_0_ENTRIES);
@@ -99,7 +102,7 @@ public record RepairOracle(World<?> world) {
 
   private static boolean isReplaceableBy(Membership membership, long id) {
     Member named = membership.member(id);
-    return membership.featureLevel() > 0
+    return MEMBER_REPLACEMENT.isOn(membership.featureLevel())
         && named != null
         && named.memberId().incarnation() != 0
         && !membership.voters().equals(IdSet.of(id));

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.cluster;
 
+import static dev.balsa.raft.model.GatedFeature.EXACT_EXPIRY;
+
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.service.RejectedException;
@@ -73,7 +75,7 @@ final class SessionClients {
 
   /** Below feature level 2 the promises are weaker. */
   static boolean isSupportedBy(ShardReplica.Run run) {
-    return run.node().status().membership().featureLevel() >= 2;
+    return EXACT_EXPIRY.isOn(run.node().status().membership().featureLevel());
   }
 
   private long now() {

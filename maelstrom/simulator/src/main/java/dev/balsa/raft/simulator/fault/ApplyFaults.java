@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.fault;
 
+import static dev.balsa.raft.model.GatedFeature.SKIPS;
+
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.TypedMachine;
@@ -25,7 +27,6 @@ import org.jspecify.annotations.Nullable;
 /** Commands for which a state machine throws, and the operator's remedies from the manual. */
 @NullMarked
 public final class ApplyFaults {
-  private static final int HALT_FEATURE_LEVEL = 3;
 
   private final Cluster<?> world;
   private final SeededRandom chance;
@@ -105,7 +106,7 @@ public final class ApplyFaults {
     boolean canHalt =
         machine.delegate() instanceof TypedMachine
             && (world.options().strict() || world.has(Feature.SHARDS))
-            && node.status().membership().featureLevel() >= HALT_FEATURE_LEVEL;
+            && SKIPS.isOn(node.status().membership().featureLevel());
     if (!canHalt) {
       return null;
     }

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.host;
 
+import static dev.balsa.raft.model.GatedFeature.CHOSEN_GROUP_SIZES;
+import static dev.balsa.raft.model.GatedFeature.MIGRATIONS;
+
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.RoleType;
@@ -31,9 +34,6 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class LevelUpgrade {
   private static final int NEWEST = RaftHost.supportedFeatureLevel();
-
-  /** Below it, the sharded workload's resizes and migrations cannot end without a raise. */
-  private static final int SHARDED_WORKLOAD_LEVEL = 4;
 
   /**
    * In election timeouts. A request that waits for a member takes one, and delays other changes.
@@ -98,7 +98,9 @@ public final class LevelUpgrade {
 
   private void upgrade() {
     deploy(NEWEST, () -> {});
-    boolean needsRaise = cluster.has(Feature.SHARDS) && older < SHARDED_WORKLOAD_LEVEL;
+    // The sharded workload's resizes and migrations cannot end without these features.
+    boolean needsRaise =
+        cluster.has(Feature.SHARDS) && !(CHOSEN_GROUP_SIZES.isOn(older) && MIGRATIONS.isOn(older));
     if (needsRaise || !random.oneIn(4)) {
       cluster.schedule(random.between(0, 3 * roundNanos), this::raise);
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.apply;
 
+import static dev.balsa.raft.model.GatedFeature.AUTOMATIC_SKIPS;
+
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.Member;
@@ -26,7 +28,6 @@ import org.slf4j.LoggerFactory;
 @NullMarked
 final class SkipPolicy {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
-  private static final int FEATURE_LEVEL = 4;
   private static final long WINDOW_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final HostContext context;
@@ -78,8 +79,8 @@ final class SkipPolicy {
 
   private @Nullable String obstacle(Entry entry, Status status) {
     Membership members = status.membership();
-    if (members.featureLevel() < FEATURE_LEVEL) {
-      return "the group is below feature level " + FEATURE_LEVEL;
+    if (!AUTOMATIC_SKIPS.isOn(members.featureLevel())) {
+      return "the group is below feature level " + AUTOMATIC_SKIPS.level();
     }
     // An entry is durable before it is applied, so an earlier run could answer only those that it
     // left in the log.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.check;
 
+import static dev.balsa.raft.model.GatedFeature.STATE_CHECKS;
+
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.RefusedException;
@@ -133,9 +135,9 @@ final class CheckRun {
     } else if (now - stepBegan >= (long) LEVEL_TIMEOUTS * context.options.electionTicks()) {
       int level = status.membership().featureLevel();
       String why =
-          level < MemberQueries.FEATURE_LEVEL
+          !STATE_CHECKS.isOn(level)
               ? "a state check needs feature level %s, and group %s is at level %s; start all members with this release of Balsa, then call raiseFeatureLevel()"
-                  .formatted(MemberQueries.FEATURE_LEVEL, status.group(), level)
+                  .formatted(STATE_CHECKS.level(), status.group(), level)
               : "a state check needs a committed configuration; try again when the group has a leader and no membership change is in progress";
       throw new CompletionException(
           new RefusedException(new Refusal(Refusal.Reason.INVALID_CHANGE, status.leader(), why)));

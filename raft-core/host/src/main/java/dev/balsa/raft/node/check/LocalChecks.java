@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.check;
 
+import static dev.balsa.raft.model.GatedFeature.DERIVED_STATE_CHECKS;
+
 import dev.balsa.raft.node.check.Answer.Stage;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.HeapViews;
@@ -30,9 +32,6 @@ final class LocalChecks implements CheckControl.Observer {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
   private static final int MAX_REMEMBERED = 16;
 
-  /** A member of an earlier release cannot read an answer with a derived hash. */
-  private static final int DERIVED_FEATURE_LEVEL = 5;
-
   private final HostContext context;
   private final GroupHandle group;
   private final CheckControl control;
@@ -59,7 +58,8 @@ final class LocalChecks implements CheckControl.Observer {
 
   /** Sets the group's feature level, before a check is announced. */
   void setFeatureLevel(int level) {
-    hashesDerivedState = level >= DERIVED_FEATURE_LEVEL;
+    // A member of an earlier release cannot read an answer with a derived hash.
+    hashesDerivedState = DERIVED_STATE_CHECKS.isOn(level);
   }
 
   /**

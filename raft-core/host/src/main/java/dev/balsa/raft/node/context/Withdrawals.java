@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.context;
 
+import static dev.balsa.raft.model.GatedFeature.WITHDRAWALS;
+
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.spi.DirectoryState;
 import dev.balsa.raft.spi.LogEngine;
@@ -56,7 +58,7 @@ public final class Withdrawals {
 
   /** Not while the host can be rolled back to a release that would let withdrawn replicas vote. */
   public boolean isEnabled() {
-    return directory.isStored() && levels.own() >= FEATURE_LEVEL && !storedGroups().isEmpty();
+    return directory.isStored() && WITHDRAWALS.isOn(levels.own()) && !storedGroups().isEmpty();
   }
 
   /** Whether a finding about one group can leave other groups running. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.control;
 
+import static dev.balsa.raft.model.GatedFeature.MEMBER_QUERIES;
+
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.TimeoutNow;
 import dev.balsa.raft.model.MemberId;
@@ -245,8 +247,7 @@ public final class ApplyLag implements GroupPart {
 
   /** Whether members exchange what they have applied. A custom transport may lack the message. */
   public boolean isShared(Status now) {
-    return now.membership().featureLevel() >= MemberQueries.FEATURE_LEVEL
-        && transport.carriesMemberQueries();
+    return MEMBER_QUERIES.isOn(now.membership().featureLevel()) && transport.carriesMemberQueries();
   }
 
   /** Where a leader gets no notices, this member declines by itself. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.control;
 
+import static dev.balsa.raft.model.GatedFeature.MIGRATIONS;
+
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.ProposeResult;
@@ -14,7 +16,6 @@ import dev.balsa.raft.node.context.LevelsInUse;
 import dev.balsa.raft.node.context.Poll;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.MachineControl;
-import dev.balsa.raft.spi.MigrationControl;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
@@ -93,7 +94,7 @@ public final class FirstRaise implements GroupPart {
       levelDueAt = group.ticks() + (long) LEVEL_TIMEOUTS * context.options.electionTicks();
     }
     Membership members = status.membership();
-    if (members.featureLevel() < MigrationControl.FEATURE_LEVEL) {
+    if (!MIGRATIONS.isOn(members.featureLevel())) {
       boolean isLevelOpen =
           !LevelsInUse.isDecided(members) || (members.featureLevel() == 0 && !members.isBound());
       return isLevelOpen && group.ticks() < levelDueAt;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.control;
 
+import static dev.balsa.raft.model.GatedFeature.LOGGED_LEVEL;
+
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Propose;
 import dev.balsa.raft.model.ProposeResult;
@@ -27,7 +29,6 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class LevelRecorder implements GroupPart {
-  private static final int FIRST_LEVEL = 4;
 
   private final GroupCore core;
   private final MachineControl.Settings settings;
@@ -80,7 +81,7 @@ public final class LevelRecorder implements GroupPart {
   private boolean isMissing(Status status) {
     int level = status.membership().featureLevel();
     return status.role() == RoleType.LEADER
-        && level >= FIRST_LEVEL
+        && LOGGED_LEVEL.isOn(level)
         && settings.lacksFeatureLevel(level)
         && (appendedTerm != status.hardState().term() || appendedLevel < level);
   }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.control;
 
+import static dev.balsa.raft.model.GatedFeature.MEMBER_QUERIES;
+
 import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Route;
@@ -47,7 +49,7 @@ public final class MemberQueries implements GroupPart {
   /** Whether a member with this status may send queries, and propose entries of level 3. */
   public static boolean isAvailable(Status status) {
     // An uncommitted raise may be lost, and a member could then be unable to read the entry.
-    return status.membership().featureLevel() >= FEATURE_LEVEL
+    return MEMBER_QUERIES.isOn(status.membership().featureLevel())
         && status.membership().id().index() <= status.hardState().commit();
   }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.control;
 
+import static dev.balsa.raft.model.GatedFeature.MIGRATION_TRIALS;
+
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.Poll;
 import dev.balsa.raft.node.context.Topics;
@@ -24,9 +26,6 @@ public final class MigrationPolls {
 
   /** The question about the trial is the version and one more byte. */
   private static final int TRIAL_QUESTION_BYTES = Integer.BYTES + 1;
-
-  /** A release that supports this level answers it, whichever level the group uses. */
-  private static final int TRIAL_LEVEL = 5;
 
   public final MigrationControl migrations;
   private final LongToIntFunction supportedLevels;
@@ -103,7 +102,8 @@ public final class MigrationPolls {
 
   /** Whether this member's release tries migrations. */
   public boolean runsTrials(long member) {
-    return member == self || supportedLevels.applyAsInt(member) >= TRIAL_LEVEL;
+    // A release that has the feature answers, whichever level the group uses.
+    return member == self || MIGRATION_TRIALS.isOn(supportedLevels.applyAsInt(member));
   }
 
   private void reportTrial(int version, Consumer<byte[]> reply) {

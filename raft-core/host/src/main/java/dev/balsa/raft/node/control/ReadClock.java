@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.control;
 
+import static dev.balsa.raft.model.GatedFeature.REPLICATED_TIME;
+
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
-import dev.balsa.raft.spi.MachineControl;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -79,7 +80,7 @@ public final class ReadClock implements GroupPart {
   }
 
   private void refresh(Status status) {
-    if (status.membership().featureLevel() < MachineControl.FEATURE_LEVEL) {
+    if (!REPLICATED_TIME.isOn(status.membership().featureLevel())) {
       return;
     }
     hasFloor = quorum.update(status);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.control;
 
+import static dev.balsa.raft.model.GatedFeature.GROUP_SETTINGS;
+
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Propose;
 import dev.balsa.raft.model.Entry;
@@ -198,7 +200,7 @@ public final class SettingsRecorder implements GroupPart {
       // All members may have a new schema step, under which a violation would halt them all.
       isStarting =
           group.ticks() < Math.min(holdEndsAt, foundersDueAt)
-              && (members.featureLevel() >= MemberQueries.FEATURE_LEVEL || isLevelOpen)
+              && (GROUP_SETTINGS.isOn(members.featureLevel()) || isLevelOpen)
               && members.members().stream().allMatch(this::isUp);
       return isStarting;
     }
@@ -211,10 +213,9 @@ public final class SettingsRecorder implements GroupPart {
     // An open level needs that of every founder. One that is down is worth a wait under the preset,
     // or if other groups are likely to show its level.
     boolean waitsForAbsent =
-        (strict || context.levels.own() >= MemberQueries.FEATURE_LEVEL)
-            && group.ticks() < foundersDueAt;
+        (strict || GROUP_SETTINGS.isOn(context.levels.own())) && group.ticks() < foundersDueAt;
     return group.ticks() < holdEndsAt
-        && (members.featureLevel() >= MemberQueries.FEATURE_LEVEL
+        && (GROUP_SETTINGS.isOn(members.featureLevel())
             || (isLevelOpen
                 && (waitsForAbsent || members.members().stream().allMatch(this::isUp))));
   }

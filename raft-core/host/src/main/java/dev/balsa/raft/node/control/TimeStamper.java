@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.control;
 
+import static dev.balsa.raft.model.GatedFeature.EXACT_DEADLINES;
+import static dev.balsa.raft.model.GatedFeature.REPLICATED_TIME;
+
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Propose;
 import dev.balsa.raft.model.Entry;
@@ -74,7 +77,7 @@ public final class TimeStamper implements GroupPart {
   private boolean isStampWanted;
 
   /** Stays true while a later configuration is uncommitted. */
-  private boolean hasLevelThree;
+  private boolean hasExactDeadlines;
 
   public TimeStamper(
       HostContext context,
@@ -112,7 +115,10 @@ public final class TimeStamper implements GroupPart {
   @Override
   public void onStatus(Status status) {
     time.observe();
-    hasLevelThree = hasLevelThree || MemberQueries.isAvailable(status);
+    hasExactDeadlines =
+        hasExactDeadlines
+            || (EXACT_DEADLINES.isOn(status.membership().featureLevel())
+                && status.membership().id().index() <= status.hardState().commit());
     if (announcedTerm != status.hardState().term()
         && status.role() != RoleType.LEADER
         && hasLevel(status)) {
@@ -136,9 +142,7 @@ public final class TimeStamper implements GroupPart {
               status.leader(),
               "replicated time needs feature level %s, and group %s is at level %s; start all members with this release of Balsa, then call raiseFeatureLevel()"
                   .formatted(
-                      MachineControl.FEATURE_LEVEL,
-                      group.id(),
-                      status.membership().featureLevel()));
+                      REPLICATED_TIME.level(), group.id(), status.membership().featureLevel()));
     }
     if (status.role() != RoleType.LEADER) {
       return null;
@@ -243,7 +247,7 @@ public final class TimeStamper implements GroupPart {
   }
 
   private static boolean hasLevel(Status status) {
-    return status.membership().featureLevel() >= MachineControl.FEATURE_LEVEL;
+    return REPLICATED_TIME.isOn(status.membership().featureLevel());
   }
 
   /** The leader's clock; null while it may not stamp. */
@@ -273,7 +277,7 @@ public final class TimeStamper implements GroupPart {
       var unused = levels.appendIfMissing(); // what makes the core refuse it also refuses the time
     }
     byte[] entry =
-        hasLevelThree
+        hasExactDeadlines
             ? control.exactTimeEntry(known.elapsed(), known.floor())
             : control.timeEntry(known.elapsed(), known.floor());
     ProposeResult result = core.proposeUnchecked(List.of(entry));

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.durable;
 
+import static dev.balsa.raft.model.GatedFeature.CHECKPOINTS;
+
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
@@ -97,11 +99,11 @@ public final class Flusher {
     }
     // The previous release would hand a marker to its state machine; it cannot open this level.
     int level = core.snapshotMetadata(flushed.index()).membership().featureLevel();
-    return level >= Marker.FEATURE_LEVEL
+    return CHECKPOINTS.isOn(level)
         ? null
         : new IOException(
             "a durable state machine needs feature level "
-                + Marker.FEATURE_LEVEL
+                + CHECKPOINTS.level()
                 + " to compact the log, and the group is at level "
                 + level
                 + "; upgrade all members and call raiseFeatureLevel");

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.host;
 
+import static dev.balsa.raft.model.GatedFeature.CHECKPOINTS;
+
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupException;
 import dev.balsa.raft.backup.BackupPart;
@@ -16,7 +18,6 @@ import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RestoreLayout;
 import dev.balsa.raft.node.context.Addresses;
 import dev.balsa.raft.node.context.HostSettings;
-import dev.balsa.raft.node.durable.Marker;
 import dev.balsa.raft.node.durable.RestoredFiles;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.DirectoryState;
@@ -268,7 +269,7 @@ public record ClusterRestore(
       Addresses.require(members, transport);
       first = Addresses.normalized(members, transport);
     }
-    int level = Math.max(part.featureLevel(), part.isDurable() ? Marker.FEATURE_LEVEL : 0);
+    int level = Math.max(part.featureLevel(), part.isDurable() ? CHECKPOINTS.level() : 0);
     long highest = Math.max(part.index(), options.floorIndex());
     if (highest <= MAX_STRIDE_INDEX) {
       highest += gap;

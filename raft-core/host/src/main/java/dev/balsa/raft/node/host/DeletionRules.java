@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.host;
 
+import static dev.balsa.raft.model.GatedFeature.GROUP_DELETION;
+
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
@@ -23,7 +25,6 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class DeletionRules {
-  static final int TOMBSTONE_LEVEL = 1;
 
   private final HostContext context;
   private final RunningGroups groups;
@@ -81,7 +82,7 @@ final class DeletionRules {
     Long atLevelZero = null;
     for (long stored : context.storage.storedGroups()) {
       for (Membership membership : configurations(stored)) {
-        if (membership.featureLevel() >= TOMBSTONE_LEVEL) {
+        if (GROUP_DELETION.isOn(membership.featureLevel())) {
           mayWriteTombstones = true;
           return;
         }
@@ -96,7 +97,7 @@ final class DeletionRules {
           "deleting group "
               + id
               + " needs feature level "
-              + TOMBSTONE_LEVEL
+              + GROUP_DELETION.level()
               + ", because the previous release could not open this log afterwards, and group "
               + atLevelZero
               + " is at level 0; upgrade all members and call raiseFeatureLevel() for one group of this host");

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.host;
 
+import static dev.balsa.raft.model.GatedFeature.GROUP_RECOVERY;
+
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupException;
 import dev.balsa.raft.backup.BackupPart;
@@ -48,8 +50,6 @@ record GroupRestore(
   /** Puts the new founding's entries after those of replicas that are not known here. */
   private static final long TERM_GAP = 1L << 20;
 
-  private static final int FEATURE_LEVEL = RecoveryService.FEATURE_LEVEL;
-
   void begin() {
     log.changes().between(operation.guard(this::lookUp));
   }
@@ -64,7 +64,7 @@ record GroupRestore(
     if (context.state.stopping) {
       throw Operation.stopped();
     }
-    if (context.directory.hasFinding() || context.levels.own() < FEATURE_LEVEL) {
+    if (context.directory.hasFinding() || !GROUP_RECOVERY.isOn(context.levels.own())) {
       throw new IllegalStateException(
           "restoring a group needs a host at feature level 3 whose directory is not out of date; use another host");
     }
@@ -86,7 +86,7 @@ record GroupRestore(
     EntryId at = new EntryId(term, founding.index());
     Membership alone =
         Membership.bootstrap(List.of(self))
-            .withFeatureLevel(FEATURE_LEVEL)
+            .withFeatureLevel(GROUP_RECOVERY.level())
             .withLeaseReads(part.leaseReads())
             .withOrigin(part.source().isPermanent() ? part.source().origin() : 0)
             .withFounding(founding);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.host;
 
+import static dev.balsa.raft.model.GatedFeature.RECORD_SHAPES;
+
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.model.IndexRange;
@@ -22,8 +24,6 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class LoggedShapes {
-  /** No log below this level has shapes. */
-  private static final int FEATURE_LEVEL = 3;
 
   private static final int READ_BYTES = 1 << 20;
 
@@ -70,6 +70,6 @@ final class LoggedShapes {
     for (Entry entry : log.configurations()) {
       level = Math.max(level, MembershipCodec.decode(entry.id(), entry.data()).featureLevel());
     }
-    return level >= FEATURE_LEVEL;
+    return RECORD_SHAPES.isOn(level);
   }
 }

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.host;
 
+import static dev.balsa.raft.model.GatedFeature.CHECKPOINTS;
+import static dev.balsa.raft.model.GatedFeature.GROUP_RECOVERY;
+
 import dev.balsa.raft.RawNode;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
@@ -107,7 +110,7 @@ final class MachineStart<R> {
               + health.id()
               + "; store the index 1 in a database that has none, and sync it");
     }
-    Membership leveled = first.withFeatureLevel(Marker.FEATURE_LEVEL);
+    Membership leveled = first.withFeatureLevel(CHECKPOINTS.level());
     return write(new SnapshotMetadata(new EntryId(1, index), leveled), new Marker(index));
   }
 
@@ -179,7 +182,7 @@ final class MachineStart<R> {
 
   /** No peer can repair a sole voter, but a recovery can continue from its database. */
   private boolean maybeAwaitRecovery(Membership last) {
-    if (last.featureLevel() < RecoveryService.FEATURE_LEVEL
+    if (!GROUP_RECOVERY.isOn(last.featureLevel())
         || !last.isSoleVoter(context.identity.member().id())) {
       return false;
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.host;
 
+import static dev.balsa.raft.model.GatedFeature.RECOVERY_BRANCHES;
+
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.IdSet;
@@ -37,8 +39,6 @@ record RecoveryPlanner(
     long group, Map<Long, ReplicaReport> reports, List<Long> unreachable, boolean checksQuorum) {
   /** Puts the new founding's entries after those of replicas that have not answered. */
   private static final long TERM_GAP = 1L << 20;
-
-  private static final int BRANCH_FEATURE_LEVEL = 5;
 
   /** {@code from} is the source, or 0 for the furthest. Throws {@link RefusedException}. */
   RecoveryPlan plan(long from) {
@@ -226,7 +226,7 @@ record RecoveryPlanner(
         false,
         old.leaseReads(),
         old.origin(),
-        old.featureLevel() < BRANCH_FEATURE_LEVEL
+        !RECOVERY_BRANCHES.isOn(old.featureLevel())
             ? Membership.Branch.NONE
             : branch(source, plan, bootEpochs));
   }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.host;
 
+import static dev.balsa.raft.model.GatedFeature.GROUP_RECOVERY;
+
 import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.message.Route;
 import dev.balsa.raft.model.EntryId;
@@ -50,7 +52,6 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 public final class RecoveryService {
-  static final int FEATURE_LEVEL = 3;
 
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
   private static final byte[] REPORT = {};
@@ -141,7 +142,7 @@ public final class RecoveryService {
   private boolean canAnswer(long host) {
     return context.transport.carriesMemberQueries()
         && context.transport.isReachable(host)
-        && peers.supportsLevel(host, FEATURE_LEVEL);
+        && peers.supportsLevel(host, GROUP_RECOVERY.level());
   }
 
   private static boolean hasBegun(RecoveryPlan plan, ReplicaReport source) {
@@ -253,7 +254,7 @@ public final class RecoveryService {
     private void ask(long host) {
       if (host == self.id()) {
         answer(group, question, report -> reports.put(host, report));
-      } else if (peers.supportsLevel(host, FEATURE_LEVEL)) {
+      } else if (peers.supportsLevel(host, GROUP_RECOVERY.level())) {
         peers.onStranger(host); // dials a host that has connected, and is in no configuration here
         send(group, new MemberId(host, 0), id, false, question);
       }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.host;
 
+import static dev.balsa.raft.model.GatedFeature.GROUP_DELETION;
+
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipCodec;
@@ -55,7 +57,7 @@ final class StoredLevels {
         && !context.storage.deletedGroups().isEmpty()
         && !needsLaterLevel(machine)) {
       // A tombstone keeps no level, and proves only this one.
-      context.levels.recordOwn(DeletionRules.TOMBSTONE_LEVEL);
+      context.levels.recordOwn(GROUP_DELETION.level());
     }
   }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.leadership;
 
+import static dev.balsa.raft.model.GatedFeature.VOTER_NOTICES;
+
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.control.MemberQueries;
@@ -12,11 +14,10 @@ import org.jspecify.annotations.NullMarked;
 /** One topic of unanswered messages between voters, from feature level 4. For the loop's thread. */
 @NullMarked
 record VoterNotices(Transport transport, GroupCore core, MemberQueries queries, int topic) {
-  private static final int FEATURE_LEVEL = 4;
 
   boolean isAvailable() {
     Status status = core.status();
-    return status.membership().featureLevel() >= FEATURE_LEVEL
+    return VOTER_NOTICES.isOn(status.membership().featureLevel())
         && MemberQueries.isAvailable(status)
         && transport.carriesMemberQueries();
   }

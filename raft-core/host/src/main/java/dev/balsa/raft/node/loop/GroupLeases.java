@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.loop;
 
+import static dev.balsa.raft.model.GatedFeature.LEASE_READS;
+
 import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.lease.ReadLease;
 import dev.balsa.raft.model.Membership;
@@ -87,7 +89,7 @@ public final class GroupLeases implements GroupPart {
     Membership membership = status.membership();
     // A new group's feature level is decided when its founders are bound.
     boolean isLevelKnown =
-        membership.featureLevel() >= LeaseReads.FEATURE_LEVEL
+        LEASE_READS.isOn(membership.featureLevel())
             || (membership.isBound() && !membership.isLevelPending());
     isChangeDue =
         wanted != null

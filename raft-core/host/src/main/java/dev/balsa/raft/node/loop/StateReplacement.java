@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.loop;
 
+import static dev.balsa.raft.model.GatedFeature.STATE_CHECKS;
+
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.ReplicaCondition.Use;
@@ -96,11 +98,11 @@ public final class StateReplacement implements GroupPart {
       return invalid(status, "no other voter can supply the state; add one, or restore a backup");
     }
     // An earlier release would not start without the snapshot that is set aside.
-    if (status.membership().featureLevel() < MemberQueries.FEATURE_LEVEL) {
+    if (!STATE_CHECKS.isOn(status.membership().featureLevel())) {
       return invalid(
           status,
           "replaceState needs feature level %s, and the group is at level %s; upgrade all members and call raiseFeatureLevel"
-              .formatted(MemberQueries.FEATURE_LEVEL, status.membership().featureLevel()));
+              .formatted(STATE_CHECKS.level(), status.membership().featureLevel()));
     }
     return null;
   }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.peers;
 
+import static dev.balsa.raft.model.GatedFeature.SLEEP;
+
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.HeartbeatResponse;
 import dev.balsa.raft.message.Message;
@@ -274,7 +276,7 @@ public final class GroupSleep implements GroupPart {
   public int advance(@Nullable Ready ready, boolean isIdle) {
     Sleep offered = offer;
     offer = null;
-    if (!isEnabled || known.membership().featureLevel() < 1) {
+    if (!isEnabled || !SLEEP.isOn(known.membership().featureLevel())) {
       return 0;
     }
     if (isAsleep && (!isIdle || (ready != null && needsClock(ready)))) {

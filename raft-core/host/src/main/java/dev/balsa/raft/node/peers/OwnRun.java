@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.peers;
 
+import static dev.balsa.raft.model.GatedFeature.WITHDRAWALS;
+
 import dev.balsa.raft.message.AppendEntriesResponse;
 import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.message.Message;
@@ -13,7 +15,6 @@ import dev.balsa.raft.model.Ready;
 import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.Topics;
-import dev.balsa.raft.node.context.Withdrawals;
 import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.Transport.Handshake.Stage;
 import java.nio.ByteBuffer;
@@ -130,7 +131,7 @@ public final class OwnRun {
       LogIdentity self = context.identity;
       Route route = new Route(self.member(), new MemberId(peer, reports.incarnation(peer)));
       if (context.directory.withdrawals().supersedesOtherStarts()
-          && reports.featureLevel(peer) >= Withdrawals.FEATURE_LEVEL) {
+          && WITHDRAWALS.isOn(reports.featureLevel(peer))) {
         byte[] mark = ByteBuffer.allocate(Long.BYTES).putLong(self.bootMark()).array();
         context.transport.send(
             0,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.peers;
 
+import static dev.balsa.raft.model.GatedFeature.FOUNDING_NOTES;
 import static dev.balsa.raft.node.context.GroupHealth.CATALOG_GROUP;
 
 import dev.balsa.raft.message.MemberQuery;
@@ -39,7 +40,6 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class Successors {
-  private static final int FEATURE_LEVEL = 4;
 
   /** Earlier releases read at most 1 KiB of a handshake. */
   private static final int MAX_IN_HANDSHAKE = 12;
@@ -302,7 +302,7 @@ public final class Successors {
   }
 
   private void ask(long peer) {
-    if (peers.reports().featureLevel(peer) >= FEATURE_LEVEL
+    if (FOUNDING_NOTES.isOn(peers.reports().featureLevel(peer))
         && context.transport.isReachable(peer)) {
       List<FoundingNote> notes =
           replicas().filter(note -> isCatalogOut() || note.mayEndAny()).toList();

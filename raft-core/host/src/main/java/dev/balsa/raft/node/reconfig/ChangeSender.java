@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.reconfig;
 
+import static dev.balsa.raft.model.GatedFeature.FORWARDED_MEMBERSHIP_CHANGES;
+
 import dev.balsa.raft.message.ChangeMembership;
 import dev.balsa.raft.message.ChangeMembershipResponse;
 import dev.balsa.raft.message.Route;
@@ -33,7 +35,6 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class ChangeSender {
-  private static final int REQUIRED_LEVEL = 1;
 
   /** A message that is too long for the transport would never be answered. */
   private static final int MAX_BYTES = 256 << 10;
@@ -101,7 +102,7 @@ final class ChangeSender {
               Reason.NOT_A_MEMBER,
               status.leader(),
               "this node is not a member of the group; send the request to one"));
-    } else if (leader != null && membership.featureLevel() < REQUIRED_LEVEL) {
+    } else if (leader != null && !FORWARDED_MEMBERSHIP_CHANGES.isOn(membership.featureLevel())) {
       // A leader of an older release would close the connection over the unknown message.
       levelDue =
           Math.min(levelDue, Math.min(request.deadline, now + context.options.electionTicks()));
@@ -124,7 +125,7 @@ final class ChangeSender {
         Reason.INVALID_CHANGE,
         status.leader(),
         "requestMembershipChange needs feature level "
-            + REQUIRED_LEVEL
+            + FORWARDED_MEMBERSHIP_CHANGES.level()
             + " and the group is at level "
             + status.membership().featureLevel()
             + "; call changeMembership on the leader, or upgrade all members and call raiseFeatureLevel");

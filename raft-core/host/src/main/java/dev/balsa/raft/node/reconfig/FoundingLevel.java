@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.reconfig;
 
+import static dev.balsa.raft.model.GatedFeature.CHECKPOINTS;
+import static dev.balsa.raft.model.GatedFeature.LEVEL_NOTICES;
+
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
@@ -32,9 +35,6 @@ import org.slf4j.LoggerFactory;
 public final class FoundingLevel implements GroupPart {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
   private static final int UNKNOWN = -1;
-
-  /** Releases below this level do not report the level that they use. */
-  private static final int NOTICE_LEVEL = 2;
 
   /** What each level from 1 on adds. */
   private static final List<String> FEATURES =
@@ -73,7 +73,8 @@ public final class FoundingLevel implements GroupPart {
             && (first.featureLevel() == 0 || first.id().index() <= first.founding().index());
     // A durable state machine cannot compact at level 0, so it goes on if an earlier version began.
     this.isFounding =
-        !first.members().isEmpty() && (isNew || (isDurable && first.featureLevel() == 0));
+        !first.members().isEmpty()
+            && (isNew || (isDurable && !CHECKPOINTS.isOn(first.featureLevel())));
     this.recorded = first;
     recordLevel(first);
   }
@@ -85,7 +86,7 @@ public final class FoundingLevel implements GroupPart {
   private static boolean isRestored(Status status) {
     Membership first = status.membership();
     return Founding.generationOf(status.snapshotIndex()) > 0
-        && (first.members().size() > 1 || first.featureLevel() > 1);
+        && (first.members().size() > 1 || first.featureLevel() > CHECKPOINTS.level());
   }
 
   @Override
@@ -143,7 +144,7 @@ public final class FoundingLevel implements GroupPart {
             peer ->
                 peer.match() == 0
                     && levelInUse(peer.id()) == LevelsInUse.NONE
-                    && peers.reports().featureLevel(peer.id()) >= NOTICE_LEVEL);
+                    && LEVEL_NOTICES.isOn(peers.reports().featureLevel(peer.id())));
   }
 
   /** A handshake arrives before the notice that may name a lower level than it does. */

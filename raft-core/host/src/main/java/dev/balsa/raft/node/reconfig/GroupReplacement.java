@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.reconfig;
 
+import static dev.balsa.raft.model.GatedFeature.MEMBER_REPLACEMENT;
+
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.Message;
@@ -224,7 +226,8 @@ public final class GroupReplacement implements GroupPart {
   public boolean takeOutgoing(Message message) {
     // A replacement does not know its group's level, and a release at level 0 drops the
     // connection, which all groups share, for a message that it cannot read.
-    if (message instanceof Replacement own && peers.supportsLevel(own.to(), 1)) {
+    if (message instanceof Replacement own
+        && peers.supportsLevel(own.to(), MEMBER_REPLACEMENT.level())) {
       send(own);
     }
     return message instanceof Replacement;

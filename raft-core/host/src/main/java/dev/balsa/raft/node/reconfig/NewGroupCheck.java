@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.reconfig;
 
+import static dev.balsa.raft.model.GatedFeature.FOUNDER_QUERIES;
+
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Replacement;
 import dev.balsa.raft.message.RequestVote;
@@ -29,8 +31,6 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class NewGroupCheck implements GroupPart {
-  /** A founder of an earlier release would answer without asking the other founders. */
-  static final int FEATURE_LEVEL = 2;
 
   private final HostContext context;
   private final PeerDirectory peers;
@@ -109,7 +109,7 @@ public final class NewGroupCheck implements GroupPart {
   }
 
   private void ask(long host) {
-    if (peers.supportsLevel(host, FEATURE_LEVEL)) {
+    if (peers.supportsLevel(host, FOUNDER_QUERIES.level())) {
       Route route = new Route(context.identity.member(), new MemberId(host, 0));
       // The incarnation asks for an answer also from a host that does not run the group.
       long incarnation = route.from().incarnation();

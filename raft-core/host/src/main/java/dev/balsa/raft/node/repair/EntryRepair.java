@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.repair;
 
+import static dev.balsa.raft.model.GatedFeature.ENTRY_REPAIR;
+
 import dev.balsa.raft.message.RepairRequest;
 import dev.balsa.raft.message.RepairResponse;
 import dev.balsa.raft.message.Route;
@@ -34,8 +36,6 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class EntryRepair {
-  /** The feature level from which members understand {@link RepairRequest}. */
-  private static final int FEATURE_LEVEL = 1;
 
   private static final Comparator<EntryId> BY_INDEX = Comparator.comparingLong(EntryId::index);
 
@@ -136,7 +136,7 @@ final class EntryRepair {
 
   private List<Long> ask(Status status) {
     // The previous release closes the connection on a message that it does not know.
-    if (status.membership().featureLevel() < FEATURE_LEVEL) {
+    if (!ENTRY_REPAIR.isOn(status.membership().featureLevel())) {
       return List.of();
     }
     List<Member> peers = peersOf(status);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.repair;
 
+import static dev.balsa.raft.model.GatedFeature.LOG_TAIL_CHECKS;
+
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.LogCheck;
@@ -41,7 +43,7 @@ final class FirstLeaderCheck {
     this.core = core;
     this.reports = reports;
     Status status = core.status();
-    boolean isNeeded = status.membership().featureLevel() < LogTailCheck.FEATURE_LEVEL;
+    boolean isNeeded = !LOG_TAIL_CHECKS.isOn(status.membership().featureLevel());
     this.index = isNeeded ? status.hardState().commit() : 0;
   }
 

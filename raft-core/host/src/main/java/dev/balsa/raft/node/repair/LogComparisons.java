@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.repair;
 
+import static dev.balsa.raft.model.GatedFeature.WITHDRAWALS;
+
 import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.message.Route;
 import dev.balsa.raft.model.MemberId;
@@ -121,7 +123,7 @@ public final class LogComparisons {
       return;
     }
     for (long host : rules.hostsToAsk()) {
-      if (peers.supportsLevel(host, Withdrawals.FEATURE_LEVEL)) {
+      if (peers.supportsLevel(host, WITHDRAWALS.level())) {
         comparison.poll.ask(new MemberId(host, peers.reports().incarnation(host)));
       }
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.repair;
 
+import static dev.balsa.raft.model.GatedFeature.LOG_TAIL_CHECKS;
+
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.InstallSnapshot;
@@ -43,8 +45,6 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class LogTailCheck implements GroupPart {
-  /** Below this level, {@link FirstLeaderCheck} compares one entry. */
-  static final int FEATURE_LEVEL = 4;
 
   private static final int QUESTION_BYTES = 2 * Long.BYTES;
   private static final byte[] NEVER_WRITTEN = {1};
@@ -80,7 +80,7 @@ public final class LogTailCheck implements GroupPart {
     this.deliver = deliver;
     Status status = core.status();
     this.isPending =
-        status.membership().featureLevel() >= FEATURE_LEVEL && status.last().index() > 1;
+        LOG_TAIL_CHECKS.isOn(status.membership().featureLevel()) && status.last().index() > 1;
   }
 
   @Override

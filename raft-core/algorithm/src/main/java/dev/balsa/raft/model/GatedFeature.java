@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.model;
+
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * What each {@linkplain Membership#featureLevel() feature level} adds. Level 0 has replication,
+ * snapshots and membership changes.
+ *
+ * <p>A released feature never changes its level, because stored logs and older members depend on
+ * it. Later releases add constants, so do not store their ordinals.
+ *
+ * <p><b>Threads.</b> Immutable.
+ */
+@NullMarked
+public enum GatedFeature {
+  /** A deleted group leaves a tombstone in the log storage. */
+  GROUP_DELETION(1),
+
+  /** An idle group stops sending heartbeats. */
+  SLEEP(1),
+
+  /** A durable state machine's snapshots are markers, and peers fetch its checkpoints. */
+  CHECKPOINTS(1),
+
+  /** A follower forwards membership changes to the leader. */
+  FORWARDED_MEMBERSHIP_CHANGES(1),
+
+  /** A member fetches a corrupt entry from any peer, not only from the leader. */
+  ENTRY_REPAIR(1),
+
+  /** A member that has lost its state rejoins under its id, as a new incarnation. */
+  MEMBER_REPLACEMENT(1),
+
+  /**
+   * An upgraded group gets a founding id, and every leader commits that id before it appends
+   * commands.
+   */
+  FOUNDING_IDS(1),
+
+  /** The key-value server accepts writes above 3 MiB. */
+  LARGE_VALUES(1),
+
+  /** The leader appends time entries, which drive a timed state machine. */
+  REPLICATED_TIME(2),
+
+  /** An entry raises the application version. */
+  APPLICATION_VERSIONS(2),
+
+  /** A configuration can allow the leader to serve reads under a lease. */
+  LEASE_READS(2),
+
+  /**
+   * Commands with an idempotency key carry a fence, and a new time to live expires no key or
+   * session early.
+   */
+  EXACT_EXPIRY(2),
+
+  /** A host reports the level that its groups use, so that new groups start at it. */
+  LEVEL_NOTICES(2),
+
+  /** A founder asks the other founders before it answers that a group is new. */
+  FOUNDER_QUERIES(2),
+
+  /** The log records the group's settings, which enable strict mode and rejected commands. */
+  GROUP_SETTINGS(3),
+
+  /** The log records the shapes of commands and state, and incompatible code is refused. */
+  RECORD_SHAPES(3),
+
+  /** Commands and sessions name their caller, whose share of the session table is limited. */
+  CALLER_OWNERSHIP(3),
+
+  /** Members query each other, for example for their applied index. */
+  MEMBER_QUERIES(3),
+
+  /** A deadline that is already overdue when it is set does not wait for the next batch. */
+  EXACT_DEADLINES(3),
+
+  /** Members compare hashes of their state, and a state that differs can be replaced. */
+  STATE_CHECKS(3),
+
+  /** An exception from a command halts the group, and an operator can skip the command. */
+  SKIPS(3),
+
+  /**
+   * A leader has no lease once it has appended the loss of its own vote, so its successor need not
+   * wait.
+   */
+  LEASE_ENDS_AT_REMOVAL(3),
+
+  /** A host with a stale directory withdraws and resumes each replica separately. */
+  WITHDRAWALS(3),
+
+  /** One group is recovered or restored, under a new founding, while its hosts run. */
+  GROUP_RECOVERY(3),
+
+  /** The catalog records the replicas that each host stores, and which shards are lost. */
+  SHARD_INVENTORIES(3),
+
+  /** A raise of the application version can carry a migration. */
+  MIGRATIONS(4),
+
+  /** The leader skips a command that halts the group, if the options allow it. */
+  AUTOMATIC_SKIPS(4),
+
+  /** An entry records the feature level for a state machine whose results depend on it. */
+  LOGGED_LEVEL(4),
+
+  /** Row mappers get exact conversions instead of the driver's. */
+  EXACT_SQL_VALUES(4),
+
+  /** An invalid SQL value rejects the command instead of halting the group. */
+  SQL_DATA_REJECTIONS(4),
+
+  /**
+   * A statement may read the clock with a date function that an index or a constraint also uses.
+   */
+  SQL_CLOCK_WITH_SCHEMA_FUNCTIONS(4),
+
+  /**
+   * A statement is also checked for a row order that depends on a schema step which not all members
+   * have.
+   */
+  SQL_ORDER_CHECK(4),
+
+  /** The service id survives a restore or a recovery. */
+  PERMANENT_SERVICE_ID(4),
+
+  /** A restore can replace a deleted or live shard. */
+  SHARD_REPLACEMENT(4),
+
+  /** The catalog records that a recovered group keeps one or two voters. */
+  CHOSEN_GROUP_SIZES(4),
+
+  /**
+   * After a start, a member compares the end of its log with the leader's, instead of one entry.
+   */
+  LOG_TAIL_CHECKS(4),
+
+  /** Voters exchange notices before leadership transfers. */
+  VOTER_NOTICES(4),
+
+  /** Hosts exchange their groups' foundings, to stop superseded replicas. */
+  FOUNDING_NOTES(4),
+
+  /** A session can have its commands applied in the order of submission. */
+  ORDERED_SESSIONS(5),
+
+  /** A state check also hashes the derived state of a machine on the heap. */
+  DERIVED_STATE_CHECKS(5),
+
+  /** A recovered group's configuration records where it left the old log. */
+  RECOVERY_BRANCHES(5),
+
+  /** The state keeps a hash of each migration, so that a later edit causes a warning. */
+  MIGRATION_HASHES(5),
+
+  /** A member reports the result of its trial of a migration. */
+  MIGRATION_TRIALS(5),
+
+  /**
+   * A migration is refused, instead of halting the group, in further cases where existing rows do
+   * not fit a new column.
+   */
+  NEW_COLUMN_REFUSALS(5),
+
+  /** A statement that is run with {@code update} may have a {@code RETURNING} clause. */
+  SQL_RETURNING_IN_UPDATE(5),
+
+  /** A table that only has the name of one of SQLite's shadow tables is an ordinary table. */
+  SQL_SHADOW_TABLE_NAMES(5),
+
+  /**
+   * A state check of SQLite covers tables named like shadow tables, and omits virtual generated
+   * columns, whose failure would hide other rows.
+   */
+  SQL_COMPLETE_HASHES(5),
+
+  /** SQL libraries can use transactions and table metadata inside a command. */
+  SQL_TRANSACTIONS(6);
+
+  private final int level;
+
+  GatedFeature(int level) {
+    this.level = level;
+  }
+
+  /** The lowest feature level that has this feature. */
+  public int level() {
+    return level;
+  }
+
+  /**
+   * Whether a group at this level, or a peer that supports it, has this feature. A state machine
+   * must pass the level that its log has recorded: the node's level differs in a replay.
+   *
+   * @param featureLevel negative if unknown, in which case every feature is off
+   */
+  public boolean isOn(int featureLevel) {
+    return featureLevel >= level;
+  }
+}
