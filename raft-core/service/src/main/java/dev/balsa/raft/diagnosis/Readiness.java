@@ -130,7 +130,7 @@ public final class Readiness {
         step.whenComplete(
             (done, failure) -> {
               if (!isCaughtUp) {
-                var unusedNext = main.after(INTERVAL).thenRun(this::catchUp);
+                var unusedNext = main.afterInternal(INTERVAL).thenRun(this::catchUp);
               }
             });
   }

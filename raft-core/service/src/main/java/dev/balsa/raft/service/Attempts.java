@@ -171,7 +171,9 @@ final class Attempts {
                     "change the limits after the membership change has committed")));
       }
       CompletableFuture<Long> read =
-          reads == 0 ? node.readIndex() : node.after(PAUSE).thenCompose(none -> node.readIndex());
+          reads == 0
+              ? node.readIndex()
+              : node.afterForRetry(PAUSE).thenCompose(none -> node.readIndex());
       return read.thenCompose(index -> make(node, reads + 1));
     }
   }

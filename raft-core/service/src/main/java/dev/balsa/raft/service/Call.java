@@ -190,13 +190,13 @@ final class Call<R, T extends @Nullable Object> {
       return;
     }
     if (deadline == null || deadline.isCompletedExceptionally()) {
-      deadline = node.after(retryTime.minusMillis(waitedMillis));
+      deadline = node.afterForRetry(retryTime.minusMillis(waitedMillis));
     }
     long pauseMillis =
         ExponentialBackoff.delay(FIRST_BACKOFF_MILLIS, MAX_BACKOFF_MILLIS, retries++);
     waitedMillis += pauseMillis;
     then(
-        node.after(Duration.ofMillis(pauseMillis)),
+        node.afterForRetry(Duration.ofMillis(pauseMillis)),
         (none, timerFailure) -> {
           if (result.isDone()) {
             cancelDeadline(); // the caller has cancelled

@@ -313,14 +313,14 @@ public final class TypedClient<C, R> {
             attemptOf(new Operation.Sequenced(session, sequence, acknowledged, payload)));
   }
 
-  /** A delay on the current member. Cancelling it releases its place there. */
+  /** A session's timer, on the current member. Cancelling it removes it there. */
   CompletableFuture<?> after(Duration pause) {
     CompletableFuture<Boolean> ended = new CompletableFuture<>();
     CompletableFuture<Void> result =
         member()
             .thenCompose(
                 node -> {
-                  CompletableFuture<Void> delay = node.after(pause);
+                  CompletableFuture<Void> delay = node.afterInternal(pause);
                   var unusedEnd = ended.thenRun(() -> delay.cancel(false));
                   return delay;
                 });

@@ -180,7 +180,7 @@ final class Dispatcher {
   private void signal() {
     while (isSignalled.compareAndSet(false, true)) {
       AtomicBoolean isAttaching = new AtomicBoolean(true);
-      CompletableFuture<Void> delay = node.after(Duration.ZERO);
+      CompletableFuture<Void> delay = node.afterInternal(Duration.ZERO);
       var unused =
           delay.whenComplete(
               (none, failure) -> {
@@ -228,7 +228,7 @@ final class Dispatcher {
         timer.cancel(false);
       }
       pollAt = millis() + pause;
-      timer = node.after(Duration.ofMillis(pause));
+      timer = node.afterInternal(Duration.ofMillis(pause));
       var unused = timer.thenRun(this::run);
     }
   }

@@ -2,6 +2,7 @@
 package dev.balsa.raft.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.InstanceOfAssertFactories.COLLECTION;
 
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
@@ -103,6 +104,41 @@ class KeepAliveTest {
       group.await(group.await(client.openSession()).keepAlive().close());
       group.await(group.await(client.openOrderedSession()).keepAlive().close());
     }
-    assertThat(group.nodes.get(1L).after(Duration.ofSeconds(1))).isNotDone();
+    assertThat(group.nodes.get(1L))
+        .extracting("loop.host.delays.waiting", COLLECTION)
+        .as("only the timer of the session clock")
+        .hasSizeLessThanOrEqualTo(1);
+  }
+
+  @Test
+  void renewalsGoOnWhileNoOtherDelayFits() {
+    Duration day = Duration.ofDays(1);
+    for (var node : group.nodes.values()) {
+      for (int i = 0; i < 32; i++) {
+        assertThat(node.after(day)).isNotDone();
+        assertThat(node.afterForRetry(day)).isNotDone();
+      }
+      assertThat(node.after(day)).isCompletedExceptionally();
+      assertThat(node.afterForRetry(day)).isCompletedExceptionally();
+    }
+    var plain = group.await(client.openSession()).keepAlive();
+    var ordered = group.await(client.openOrderedSession()).keepAlive();
+    long before = group.lastCommit();
+    group.run(TIME_TO_LIVE.multipliedBy(2));
+    assertThat(group.lastCommit()).isGreaterThan(before);
+    group.await(plain.propose(1L));
+    assertThat(group.await(ordered.propose(1L)).value()).isEqualTo(2);
+  }
+
+  @Test
+  void retriesDoNotUseUpTheApplicationsDelays() {
+    group.isolate(1);
+    var isolated = group.clientOf(1);
+    for (int i = 0; i < 200; i++) {
+      var unused = isolated.proposeOnce("key" + i, 1L);
+    }
+    var node = group.nodes.get(1L);
+    assertThat(node.afterForRetry(Duration.ofDays(1))).isCompletedExceptionally();
+    assertThat(node.after(Duration.ofDays(1))).isNotDone();
   }
 }

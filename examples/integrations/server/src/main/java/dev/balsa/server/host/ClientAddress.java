@@ -32,7 +32,8 @@ final class ClientAddress {
             .whenComplete(
                 (stored, failure) -> {
                   if (failure != null) {
-                    var unusedRetry = node.after(INTERVAL).thenRun(() -> publish(node, address));
+                    var unusedRetry =
+                        node.afterInternal(INTERVAL).thenRun(() -> publish(node, address));
                   }
                 });
   }

@@ -134,7 +134,8 @@ public final class Waiters {
   CompletableFuture<@Nullable Void> after(Duration delay, Runnable action) {
     CompletableFuture<@Nullable Void> timer = new CompletableFuture<>();
     var unused = timer.thenRun(action);
-    delays.addUnbounded(group.health(), group::isOut, delay, timer);
+    var unusedRefusal =
+        delays.add(Delays.Kind.INTERNAL, group.health(), group::isOut, delay, timer);
     return timer;
   }
 

@@ -21,6 +21,7 @@ import dev.balsa.raft.node.loop.GroupLoop;
 import dev.balsa.raft.node.loop.GroupRecovery;
 import dev.balsa.raft.node.peers.GroupTable;
 import dev.balsa.raft.node.peers.PeerDirectory;
+import dev.balsa.raft.node.request.Delays;
 import dev.balsa.raft.node.sched.HostFuture;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.RequestGate;
@@ -265,7 +266,9 @@ public final class RecoveryService {
   private CompletableFuture<?> nextTick() {
     CompletableFuture<?> tick = new CompletableFuture<>();
     for (GroupLoop<?> any : groups.all()) {
-      if (any.host().delays().add(any.health(), any::isOut, context.options.tick(), tick) == null) {
+      Delays delays = any.host().delays();
+      if (delays.add(Delays.Kind.INTERNAL, any.health(), any::isOut, context.options.tick(), tick)
+          == null) {
         return tick;
       }
     }

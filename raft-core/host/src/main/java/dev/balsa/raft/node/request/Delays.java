@@ -36,8 +36,17 @@ public final class Delays {
 
   private static final Refusal STOPPED = new Refusal(Refusal.Reason.STOPPED, 0);
 
-  /** Keeps the host's own delays of a group from counting toward the limit of the user's. */
-  private record Owner(GroupHealth group, boolean isBounded) {}
+  /** Each kind is counted separately, so that none can crowd out another. */
+  public enum Kind {
+    /** The application's, up to {@code inboxCapacity} for each group. */
+    APPLICATION,
+    /** The pauses and deadlines of retried calls, up to {@code inboxCapacity} for each group. */
+    RETRY,
+    /** Balsa's own timers. Their callers bound them, for example to one for each session. */
+    INTERNAL
+  }
+
+  private record Owner(GroupHealth group, Kind kind) {}
 
   private record Delay(long dueNanos, long order, Owner owner, CompletableFuture<?> future) {
     GroupHealth group() {
@@ -70,26 +79,12 @@ public final class Delays {
    * @param isStopped whether the group has stopped; true before {@link #stop} is called for it
    */
   public @Nullable Refusal add(
+      Kind kind,
       GroupHealth group,
       BooleanSupplier isStopped,
       Duration duration,
       CompletableFuture<?> future) {
-    return add(new Owner(group, true), isStopped, duration, future);
-  }
-
-  /**
-   * As {@link #add}, for a caller that bounds its delays. Does nothing if the group is stopping.
-   */
-  public void addUnbounded(
-      GroupHealth group,
-      BooleanSupplier isStopped,
-      Duration duration,
-      CompletableFuture<?> future) {
-    var unused = add(new Owner(group, false), isStopped, duration, future);
-  }
-
-  private @Nullable Refusal add(
-      Owner owner, BooleanSupplier isStopped, Duration duration, CompletableFuture<?> future) {
+    Owner owner = new Owner(group, kind);
     long nanos =
         duration.isNegative()
             ? 0
@@ -102,7 +97,7 @@ public final class Delays {
         return STOPPED;
       }
       Set<Delay> ofGroup = open.computeIfAbsent(owner, key -> new LinkedHashSet<>());
-      if (owner.isBounded && ofGroup.size() >= context.options.inboxCapacity()) {
+      if (kind != Kind.INTERNAL && ofGroup.size() >= context.options.inboxCapacity()) {
         return new Refusal(
             Refusal.Reason.OVERLOADED,
             0,
@@ -164,8 +159,10 @@ public final class Delays {
   }
 
   private synchronized List<Delay> openOf(GroupHealth group) {
-    List<Delay> delays = new ArrayList<>(open.getOrDefault(new Owner(group, true), Set.of()));
-    delays.addAll(open.getOrDefault(new Owner(group, false), Set.of()));
+    List<Delay> delays = new ArrayList<>();
+    for (Kind kind : Kind.values()) {
+      delays.addAll(open.getOrDefault(new Owner(group, kind), Set.of()));
+    }
     delays.forEach(waiting::remove);
     updateDue();
     return delays;
