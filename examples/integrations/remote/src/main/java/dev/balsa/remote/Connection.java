@@ -9,10 +9,13 @@ import dev.balsa.remote.proto.Failure;
 import dev.balsa.remote.proto.RequestBatch;
 import dev.balsa.remote.proto.Response;
 import dev.balsa.remote.proto.ResponseBatch;
+import io.grpc.CallOptions;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
+import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.NotSslRecordException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
@@ -99,7 +102,7 @@ final class Connection implements StreamObserver<ResponseBatch> {
                   target.getHostString(), target.getPort(), credentials.get())
               .nameResolverFactory(lookup)
               .eventLoopGroup(hosts.loop)
-              .channelFactory(liveness::newSocket)
+              .channelFactory(NioSocketChannel::new)
               .directExecutor()
               .disableRetry()
               .disableServiceConfigLookUp()
@@ -107,7 +110,10 @@ final class Connection implements StreamObserver<ResponseBatch> {
               .flowControlWindow(4 << 20)
               .maxInboundMessageSize(Wire.MAX_MESSAGE_BYTES + Wire.ENVELOPE_BYTES)
               .build();
-      out = DataGrpc.newStub(channel).pipeline(this);
+      CallOptions traced = CallOptions.DEFAULT.withStreamTracerFactory(liveness.tracer());
+      out =
+          ClientCalls.asyncBidiStreamingCall(
+              channel.newCall(DataGrpc.getPipelineMethod(), traced), this);
     } catch (RuntimeException e) {
       onError(e);
     }
@@ -185,11 +191,16 @@ final class Connection implements StreamObserver<ResponseBatch> {
       close(mismatch);
       return;
     }
-    receivedNanos = System.nanoTime();
+    long nowNanos = System.nanoTime();
     if (batch.getHostsCount() > 0) {
       hosts.learn(batch.getHostsList());
     }
     for (Response response : batch.getResponsesList()) {
+      if (Liveness.answersPing(response)) {
+        liveness.onPingAnswered(response);
+        continue; // a host that answers only pings must still run into attemptTimeout
+      }
+      receivedNanos = nowNanos;
       Sent answered = sent.remove(response.getId());
       if (answered != null) {
         liveness.onResponse(receivedNanos - answered.nanos());
@@ -206,7 +217,8 @@ final class Connection implements StreamObserver<ResponseBatch> {
     }
     if (maxMessageBytes == 0) {
       maxMessageBytes = batch.getMaxMessageBytes();
-      usedNanos = receivedNanos;
+      receivedNanos = nowNanos;
+      usedNanos = nowNanos;
       hosts.onReady(this);
     }
     if (canSend()) {
@@ -333,7 +345,7 @@ final class Connection implements StreamObserver<ResponseBatch> {
 
   void ping() {
     if (isEstablished()) {
-      liveness.ping(Objects.requireNonNull(channel));
+      liveness.ping(Objects.requireNonNull(out)::onNext);
     }
   }
 

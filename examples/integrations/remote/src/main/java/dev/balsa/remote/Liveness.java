@@ -1,23 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
-import dev.balsa.remote.proto.DataGrpc;
-import dev.balsa.remote.proto.ResponseBatch;
-import io.grpc.Channel;
-import io.grpc.stub.StreamObserver;
-import io.netty.buffer.ByteBuf;
-import io.netty.channel.socket.nio.NioSocketChannel;
+import dev.balsa.remote.proto.Request;
+import dev.balsa.remote.proto.RequestBatch;
+import dev.balsa.remote.proto.Response;
+import io.grpc.ClientStreamTracer;
+import io.grpc.Metadata;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
  * Distinguishes a host that is stopped or cut off from one whose requests are slow. Any received
- * byte is a sign of life. Time is counted in the client's ticks, so that its own pauses do not
- * count. It belongs to the client's loop.
+ * byte of a response is a sign of life. Time is counted in the client's ticks, so that its own
+ * pauses do not count. It belongs to the client's loop.
  *
- * <p>The ping is an empty pipeline, which servers of every release answer at once and without
- * authorization. They would end the connection for frequent HTTP/2 pings.
+ * <p>The ping is a request in the connection's own pipeline. A gRPC proxy would answer an HTTP/2
+ * ping itself, and could pass a separate call to another host. The request cancels a watch that
+ * does not exist, which a server answers at once. One without watches refuses it, which is an
+ * answer too.
  */
 @NullMarked
 final class Liveness {
@@ -32,18 +34,20 @@ final class Liveness {
   private long idleTicks;
   private boolean isPinging;
 
-  /** The socket of the connection that this watches. */
-  NioSocketChannel newSocket() {
-    return new NioSocketChannel() {
+  /** Sees the parts of a large message as they arrive, but not the frames of a proxy itself. */
+  ClientStreamTracer.Factory tracer() {
+    return new ClientStreamTracer.Factory() {
       @Override
-      protected int doReadBytes(ByteBuf buffer) throws Exception {
-        int bytes = super.doReadBytes(buffer);
-        if (bytes > 0) {
-          silentTicks = 0;
-          idleTicks = 0;
-          isPinging = false;
-        }
-        return bytes;
+      public ClientStreamTracer newClientStreamTracer(
+          ClientStreamTracer.StreamInfo info, Metadata headers) {
+        return new ClientStreamTracer() {
+          @Override
+          public void inboundWireSize(long bytes) {
+            silentTicks = 0;
+            idleTicks = 0;
+            isPinging = false;
+          }
+        };
       }
     };
   }
@@ -66,11 +70,13 @@ final class Liveness {
     return idleTicks * RemoteClient.TICK_MILLIS >= time.toMillis();
   }
 
-  void ping(Channel channel) {
+  /** A ping has the negated tick as its id. The ids of calls are positive. */
+  void ping(Consumer<RequestBatch> pipeline) {
     if (!isPinging) {
       isPinging = true;
       silentTicks = 0;
-      DataGrpc.newStub(channel).pipeline(new Ping()).onCompleted();
+      Request.Builder ping = Request.newBuilder().setId(-nowTick).setCancelWatch(0);
+      pipeline.accept(RequestBatch.newBuilder().addRequests(ping).build());
     }
   }
 
@@ -88,19 +94,13 @@ final class Liveness {
         Math.min(roundTripTicks, TimeUnit.NANOSECONDS.toMillis(nanos) / RemoteClient.TICK_MILLIS);
   }
 
-  /** Only measures the round trip. The socket has already noticed the answer. */
-  final class Ping implements StreamObserver<ResponseBatch> {
-    private final long startTick = nowTick;
+  static boolean answersPing(Response response) {
+    return response.getId() <= 0;
+  }
 
-    @Override
-    public void onNext(ResponseBatch greeting) {
-      roundTripTicks = nowTick - startTick;
-    }
-
-    @Override
-    public void onError(Throwable error) {}
-
-    @Override
-    public void onCompleted() {}
+  /** Only measures the round trip. The tracer has already noticed the answer. */
+  void onPingAnswered(Response response) {
+    long sentTick = -response.getId();
+    roundTripTicks = nowTick - sentTick;
   }
 }

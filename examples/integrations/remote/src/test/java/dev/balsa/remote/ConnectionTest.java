@@ -130,4 +130,14 @@ class ConnectionTest extends RemoteFixture {
     onLoop(() -> connection.closeIfSilent(Duration.ofNanos(1), now));
     assertThat(connection.isClosed()).isTrue();
   }
+
+  @Test
+  void anAnsweredPingDoesNotPostponeTheAttemptTimeout() {
+    send(1);
+    long now = System.nanoTime();
+    respond(0);
+    Duration timeout = Duration.ofHours(1);
+    onLoop(() -> connection.closeIfSilent(timeout, now + timeout.toNanos()));
+    assertThat(connection.isClosed()).isTrue();
+  }
 }

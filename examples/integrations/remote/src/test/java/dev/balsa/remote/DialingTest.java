@@ -3,14 +3,13 @@ package dev.balsa.remote;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.remote.proto.ResponseBatch;
-import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
-import io.grpc.ManagedChannel;
+import dev.balsa.remote.proto.RequestBatch;
+import dev.balsa.remote.proto.Response;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.NullMarked;
@@ -57,21 +56,16 @@ class DialingTest extends RemoteFixture {
   @Test
   void aHostThatAnsweredAPingSlowlyGetsMoreTimeUntilItIsFastAgain() throws Exception {
     Liveness liveness = new Liveness();
-    Liveness.Ping slow = liveness.new Ping();
-    isOverdueAfter(liveness, 20);
-    slow.onNext(ResponseBatch.getDefaultInstance());
+    List<RequestBatch> pings = new ArrayList<>();
+    liveness.ping(pings::add);
+    assertThat(isOverdueAfter(liveness, 20)).isTrue();
+    liveness.tracer().newClientStreamTracer(null, null).inboundWireSize(1);
+    liveness.onPingAnswered(
+        Response.newBuilder().setId(pings.get(0).getRequests(0).getId()).build());
 
-    ManagedChannel silent =
-        Grpc.newChannelBuilder(silentAddress(), InsecureChannelCredentials.create())
-            .proxyDetector(any -> null)
-            .build();
-    try {
-      liveness.ping(silent);
-      assertThat(isOverdueAfter(liveness, 30)).isFalse();
-      liveness.onResponse(Duration.ofMillis(5).toNanos());
-      assertThat(isOverdueAfter(liveness, 0)).isTrue();
-    } finally {
-      silent.shutdownNow();
-    }
+    liveness.ping(pings::add);
+    assertThat(isOverdueAfter(liveness, 30)).isFalse();
+    liveness.onResponse(Duration.ofMillis(5).toNanos());
+    assertThat(isOverdueAfter(liveness, 0)).isTrue();
   }
 }

@@ -114,7 +114,9 @@ final class DataService extends DataGrpc.DataImplBase {
       Consumer<Exchange> done) {
     ServerConnection from = call.connection;
     Exchange exchange = new Exchange(call, request, startNanos, done);
-    (exchange.isQuery ? from.meters.queries : from.meters.commands).increment();
+    if (!exchange.isPing) {
+      (exchange.isQuery ? from.meters.queries : from.meters.commands).increment();
+    }
     if (request.hasWatch()) {
       park(call, caller, request, exchange);
       return;
@@ -206,6 +208,7 @@ final class DataService extends DataGrpc.DataImplBase {
     private final long id;
     private long startNanos;
     private final boolean isQuery;
+    private final boolean isPing;
     private final boolean isRepeatable;
     private final Consumer<Exchange> done;
     private long requestBytes;
@@ -222,6 +225,7 @@ final class DataService extends DataGrpc.DataImplBase {
       this.id = request.getId();
       this.startNanos = startNanos;
       this.isQuery = isQuery(request);
+      this.isPing = request.hasCancelWatch() && request.getCancelWatch() == 0;
       this.isRepeatable = TypedCalls.isRepeatable(request);
     }
 
@@ -326,7 +330,9 @@ final class DataService extends DataGrpc.DataImplBase {
 
     /** Called once, on the connection's event loop. */
     Response toResponse(long nowNanos) {
-      from.meters.requestNanos.record(nowNanos - startNanos);
+      if (!isPing) {
+        from.meters.requestNanos.record(nowNanos - startNanos);
+      }
       if (failure != null || reply == null) {
         Failure failed = Objects.requireNonNull(failure);
         from.meters.onFailure(failed);
