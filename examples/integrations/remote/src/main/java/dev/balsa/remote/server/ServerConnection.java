@@ -2,6 +2,7 @@
 package dev.balsa.remote.server;
 
 import dev.balsa.remote.RemoteServer;
+import dev.balsa.remote.common.Wire;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import io.netty.buffer.ByteBuf;
@@ -118,7 +119,26 @@ final class ServerConnection extends Http2FrameListenerDecorator {
                   call.end();
                 }
               }
+
+              @Override
+              public void onGoAwaySent(int lastStream, long error, ByteBuf reason) {
+                // gRPC gives a reason whenever it closes gracefully.
+                if (error == Http2Error.NO_ERROR.code() && !reason.isReadable()) {
+                  finishForcedClose();
+                }
+              }
             });
+  }
+
+  /**
+   * After a failed keep-alive, gRPC resets the streams, and waits for those frames to be written.
+   * It does not flush them, and a silent client's socket may be full anyway.
+   */
+  private void finishForcedClose() {
+    ChannelHandlerContext channel = context;
+    if (channel != null) {
+      Wire.post(loop(), () -> disconnect(channel));
+    }
   }
 
   /** The connection of the call that is starting on this thread. */
@@ -229,8 +249,15 @@ final class ServerConnection extends Http2FrameListenerDecorator {
   private void evict(ChannelHandlerContext channel, String why) {
     meters.evictions.increment();
     LOG.warn("disconnecting the client {}: {}", channel.channel().remoteAddress(), why);
-    // From the head of the pipeline: HTTP/2 and TLS would wait for the client to read their
-    // goodbye.
-    var unused = channel.pipeline().firstContext().close();
+    disconnect(channel);
+  }
+
+  /**
+   * From the head of the pipeline: HTTP/2 and TLS would wait for the client to read their goodbye.
+   */
+  private static void disconnect(ChannelHandlerContext channel) {
+    if (channel.channel().isOpen()) {
+      var unused = channel.pipeline().firstContext().close();
+    }
   }
 }

@@ -22,6 +22,7 @@ import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.netty.NettyChannelBuilder;
+import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -299,7 +300,13 @@ class MemoryBudgetTest extends RemoteFixture {
   private Socket announceUploads(int calls, int bytes) throws IOException {
     Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port());
     clients.add(socket);
-    var out = new DataOutputStream(socket.getOutputStream());
+    socket.getOutputStream().write(unfinishedCalls(calls, bytes));
+    return socket;
+  }
+
+  static byte[] unfinishedCalls(int calls, int bytes) throws IOException {
+    var frames = new ByteArrayOutputStream();
+    var out = new DataOutputStream(frames);
     out.writeBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
     out.write(frame(4, 0, 0, new byte[0]));
     StringBuilder headers = new StringBuilder();
@@ -319,7 +326,7 @@ class MemoryBudgetTest extends RemoteFixture {
       out.write(frame(1, 4, stream, headers.toString().getBytes(StandardCharsets.US_ASCII)));
       out.write(frame(0, 0, stream, ByteBuffer.allocate(5).putInt(1, bytes).array()));
     }
-    return socket;
+    return frames.toByteArray();
   }
 
   private static byte[] frame(int type, int flags, int stream, byte[] payload) {

@@ -19,6 +19,7 @@ import dev.balsa.examples.kv.proto.MemberAddRequest;
 import dev.balsa.examples.kv.proto.PutRequest;
 import dev.balsa.examples.kv.proto.SnapshotRequest;
 import dev.balsa.examples.kv.proto.TxnRequest;
+import dev.balsa.examples.kv.server.connection.Http2Client;
 import dev.balsa.examples.kv.server.memory.MemoryBudget;
 import dev.balsa.examples.kv.trial.Ports;
 import dev.balsa.raft.netty.support.UnixSocket;
@@ -27,6 +28,7 @@ import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.netty.NettyChannelBuilder;
+import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
 import java.io.OutputStream;
@@ -314,5 +316,15 @@ class ListenersAndLimitsTest {
         .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
         .findFirst()
         .orElseThrow();
+  }
+
+  /** After a reset, etcd's client would repeat a write that may have been applied. */
+  @Test
+  void aFailedKeepAliveClosesTheConnectionWithoutResettingItsCalls() throws Exception {
+    KvMember member = start("a", "--grpc-keepalive-interval=1s", "--grpc-keepalive-timeout=100ms");
+    try (Http2Client client = new Http2Client(member.clientPort())) {
+      client.open("Put");
+      assertThat(client.staySilent()).endsWith(Http2FrameTypes.PING, Http2FrameTypes.GO_AWAY);
+    }
   }
 }

@@ -114,6 +114,17 @@ final class GrpcStreams extends Http2FrameListenerDecorator
               public void onStreamClosed(Http2Stream stream) {
                 streams.remove(stream.id());
               }
+
+              /**
+               * After a failed keep-alive, gRPC waits for resets that it never flushes. That is its
+               * only close with neither an error nor a reason.
+               */
+              @Override
+              public void onGoAwaySent(int lastStream, long error, ByteBuf reason) {
+                if (error == Http2Error.NO_ERROR.code() && !reason.isReadable()) {
+                  connection.disconnect();
+                }
+              }
             });
     connection.speak(streams);
     return streams.attributes;

@@ -22,13 +22,15 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 
 /** An HTTP/2 client that leaves framing and flow control to the test. It writes only on flush. */
-final class Http2Client implements AutoCloseable {
+public final class Http2Client implements AutoCloseable {
   /** What has arrived on one stream. A reset appears as the header "reset". */
   static final class Response {
     final Map<String, String> headers = new TreeMap<>();
@@ -52,7 +54,7 @@ final class Http2Client implements AutoCloseable {
   private int lastStream = -1;
   private int unansweredPings;
 
-  Http2Client(int port) throws IOException {
+  public Http2Client(int port) throws IOException {
     socket = new Socket(InetAddress.getLoopbackAddress(), port);
     socket.setSoTimeout((int) DEADLINE.toMillis());
     socket.setTcpNoDelay(true);
@@ -78,7 +80,7 @@ final class Http2Client implements AutoCloseable {
   }
 
   /** Opens a stream to a KV method, with more headers as names and values. */
-  int open(String method, String... more) throws Http2Exception {
+  public int open(String method, String... more) throws Http2Exception {
     Http2Headers headers =
         new DefaultHttp2Headers(false)
             .method("POST")
@@ -182,6 +184,17 @@ final class Http2Client implements AutoCloseable {
     frame(Http2FrameTypes.PING, 0, 0, new byte[8]);
     unansweredPings++;
     readUntil(() -> unansweredPings == 0);
+  }
+
+  /** Answers nothing, and returns the types of the frames that arrive until the server closes. */
+  public List<Byte> staySilent() throws IOException {
+    flush();
+    List<Byte> types = new ArrayList<>();
+    for (byte[] header = in.readNBytes(9); header.length > 0; header = in.readNBytes(9)) {
+      types.add(header[3]);
+      in.skipNBytes(ByteBuffer.wrap(header).getInt() >>> 8);
+    }
+    return types;
   }
 
   Response soFar(int stream) {
