@@ -95,11 +95,19 @@ class RemoteServerTest extends RemoteFixture {
           () -> admin.raiseVersion(VersionRequest.newBuilder().setVersion(2).build()),
           "refused",
           "PERMISSION_DENIED");
+      assertOnWire(() -> admin.inspect(ALL), "refused", "is in the server's balsa.remote.admins");
     }
     var ops =
         AdminGrpc.newBlockingStub(channel(server, credentials(clients.issue("CN=ops"), trust)));
     assertThat(ops.inspect(ALL).getGroups(0).getApplicationVersion()).isEqualTo(1);
     assertThat(host.machine.total).isEqualTo(1);
+  }
+
+  @Test
+  void aDenialWithoutTlsNamesTheSetting() throws Exception {
+    RemoteServer server = single(it -> it.authorizer(Authorizer.NO_ADMINS)).server;
+    var admin = AdminGrpc.newBlockingStub(channel(server));
+    assertOnWire(() -> admin.inspect(ALL), "refused", "balsa.remote.allow-any-admin=true");
   }
 
   @Test

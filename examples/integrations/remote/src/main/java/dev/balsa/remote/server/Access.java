@@ -119,10 +119,19 @@ final class Access implements ServerInterceptor {
     }
     throw new RequestRefusedException(
         "PERMISSION_DENIED",
-        "the server's authorizer does not allow "
-            + action
-            + " to "
-            + caller
-            + "; use another certificate, or change the authorizer");
+        "the server's authorizer does not allow %s to %s; %s"
+            .formatted(action, caller, remedy(caller.caller(), action)));
+  }
+
+  private static String remedy(Caller caller, Action action) {
+    if (action == Action.COMMAND || action == Action.QUERY) {
+      return "use another certificate, or change the authorizer(...) of the remote port";
+    }
+    String setting =
+        caller.certificate().isPresent()
+            ? "use a certificate whose common name is in the server's balsa.remote.admins"
+            : "on the server, set up TLS and balsa.remote.admins, or set balsa.remote.allow-any-admin=true, which admits anyone who reaches the port";
+    return setting
+        + "; if the service builds the port or its authorizer itself, change authorizer(...) instead";
   }
 }
