@@ -141,8 +141,16 @@ public final class NettyTransport implements Transport {
         tls == null
             ? null
             : new CertificateExpiry(
-                "peer port", builder.certificates::keyManager, InstantSource.system());
+                "peer port",
+                builder.certificates::keyManager,
+                InstantSource.system(),
+                (chain, isForServer) -> tls.verifyOwn(chain, isForServer, ownAddress()));
     this.metricList = new TransportMetricList(this::metrics, expiry);
+  }
+
+  private String ownAddress() {
+    Wiring parts = wiring;
+    return parts == null ? "" : parts.listener().addressOf(parts.self().member().id());
   }
 
   /** Starts to describe a transport. */

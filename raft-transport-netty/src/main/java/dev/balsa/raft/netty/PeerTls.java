@@ -12,6 +12,7 @@ import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.concurrent.Executor;
@@ -125,6 +126,28 @@ final class PeerTls {
           (X509Certificate) engine.getSession().getPeerCertificates()[0], host);
     } catch (SSLPeerUnverifiedException | CertificateParsingException e) {
       return false;
+    }
+  }
+
+  /**
+   * Checks this member's own chain as a peer with the same settings would.
+   *
+   * @param address where the cluster finds this member; empty if that is not known
+   */
+  void verifyOwn(X509Certificate[] chain, boolean isForServer, String address)
+      throws CertificateException {
+    String keyExchange = "UNKNOWN"; // as the JVM names that of TLS 1.3
+    if (isForServer) {
+      certificates.trustManager().checkServerTrusted(chain, keyExchange);
+    } else {
+      certificates.trustManager().checkClientTrusted(chain, keyExchange);
+    }
+    boolean checksHost = isForServer ? certificates.authenticatesPeers() : checksClientHost;
+    if (checksHost
+        && Address.problemOfPeer(address) == null
+        && !CertificateHosts.isFor(chain[0], Address.parse(address).host())) {
+      throw new CertificateException(
+          "it is for " + CertificateHosts.namesOf(chain[0]) + ", not for the host of " + address);
     }
   }
 

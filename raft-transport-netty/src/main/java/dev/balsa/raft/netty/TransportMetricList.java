@@ -46,7 +46,7 @@ final class TransportMetricList {
         gauge(
             "certificates_expiring",
             "certificates",
-            "Own certificates in the last tenth of their life, or expired"),
+            "Own certificates in the last tenth of their life, expired, or unusable"),
         () -> expiry == null ? 0 : expiry.expiring());
     if (expiry != null) {
       views.put(

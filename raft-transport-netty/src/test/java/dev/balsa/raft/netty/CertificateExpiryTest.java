@@ -120,7 +120,7 @@ class CertificateExpiryTest {
     }
   }
 
-  private static Map<String, Long> gauges(NettyTransport transport) {
+  static Map<String, Long> gauges(NettyTransport transport) {
     Map<String, Long> values = new TreeMap<>();
     transport.visitMetrics(
         new MetricVisitor() {

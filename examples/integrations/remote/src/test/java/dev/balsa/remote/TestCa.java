@@ -41,6 +41,24 @@ public final class TestCa {
         issued.getPrivateKeyPEM() + issued.getCertificatePEM());
   }
 
+  /** As {@link #pem}, from a new intermediate CA, whose certificate the file may omit. */
+  public Path pemOfIntermediate(boolean isComplete) throws Exception {
+    X509Bundle middle =
+        new CertificateBuilder()
+            .subject("CN=middle")
+            .setIsCertificateAuthority(true)
+            .buildIssuedBy(root);
+    X509Bundle leaf =
+        new CertificateBuilder()
+            .subject("CN=host")
+            .addSanIpAddress("127.0.0.1")
+            .buildIssuedBy(middle);
+    return Files.writeString(
+        Files.createTempFile(file.getParent(), "key", ".pem"),
+        leaf.getPrivateKeyPEM()
+            + (isComplete ? leaf.getCertificatePathPEM() : leaf.getCertificatePEM()));
+  }
+
   public Certificates certificates(String subject, TestCa trusted) throws Exception {
     Path pem = pem(subject);
     return Certificates.of(pem, pem, trusted.file);

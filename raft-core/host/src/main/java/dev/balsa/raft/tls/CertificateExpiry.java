@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.tls;
 
+import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -17,8 +20,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
-import javax.net.ssl.X509ExtendedKeyManager;
-import javax.net.ssl.X509KeyManager;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,7 +28,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Internal: watches the certificate chains that one port presents, and warns in the last tenth of a
  * certificate's life. Open connections outlive an expiry, so it would otherwise go unnoticed until
- * the next restarts. The key manager is asked each time, so a renewed certificate is seen.
+ * the next restarts. The key manager is asked each time, so a renewed certificate is seen. It also
+ * warns of a chain that is unusable for another reason, which is as easily overlooked.
  *
  * <p><b>Threads.</b> Any. The key manager may read files.
  *
@@ -37,13 +39,22 @@ import org.slf4j.LoggerFactory;
 @SuppressWarnings("InvalidBlockTag") // javadoc knows @hidden
 public final class CertificateExpiry {
   private static final Logger LOG = LoggerFactory.getLogger(CertificateExpiry.class);
-  private static final List<String> KEY_TYPES = List.of("EC", "RSA", "RSASSA-PSS", "EdDSA");
   private static final Duration MAX_CHECK_INTERVAL = Duration.ofSeconds(10);
   private static final Duration MAX_WARNING_INTERVAL = Duration.ofDays(1);
+
+  /** Checks one of the port's own chains as the other side would. */
+  public interface Verifier {
+    /** Throws if the other side would reject the chain in this role. */
+    void verify(X509Certificate[] chain, boolean isForServer) throws CertificateException;
+  }
 
   private final String port;
   private final Supplier<? extends KeyManager> keys;
   private final InstantSource clock;
+  private final ChainFaults faults;
+  private Map<String, String> reportedFaults = Map.of();
+  private List<PresentedChain> chains = List.of();
+  private @Nullable CertificateSource source;
 
   /** When each certificate that has been reported is reported again. */
   private final Map<X509Certificate, Instant> reminders = new HashMap<>();
@@ -53,6 +64,16 @@ public final class CertificateExpiry {
 
   /** Takes the name of the port, for the log. */
   public CertificateExpiry(String port, Supplier<? extends KeyManager> keys, InstantSource clock) {
+    this(port, keys, clock, null);
+  }
+
+  /** For a port that knows how the other side checks its certificates. */
+  public CertificateExpiry(
+      String port,
+      Supplier<? extends KeyManager> keys,
+      InstantSource clock,
+      @Nullable Verifier verifier) {
+    this.faults = new ChainFaults(verifier);
     this.port = port;
     this.keys = keys;
     this.clock = clock;
@@ -63,10 +84,42 @@ public final class CertificateExpiry {
     return presented().stream().mapToLong(each -> end(each).getEpochSecond()).min().orElse(0);
   }
 
-  /** How many certificates are in the last tenth of their life, or have expired. */
-  public long expiring() {
+  /** How many certificates are in the last tenth of their life, have expired, or are unusable. */
+  public synchronized long expiring() {
     Instant now = clock.instant();
-    return presented().stream().filter(each -> !now.isBefore(lastTenth(each))).count();
+    long old = presented().stream().filter(each -> !now.isBefore(lastTenth(each))).count();
+    reportFaults();
+    return old + reportedFaults.size() + (source != null && source.hasUnusableFile() ? 1 : 0);
+  }
+
+  /** A client has completed a handshake in which the port presented this chain. */
+  public synchronized void onAccepted(List<Certificate> chain) {
+    faults.onAccepted(chain);
+  }
+
+  /** A client has ended a handshake because of the port's certificate. */
+  public synchronized void onRejected() {
+    refresh();
+    faults.onRejected(clock.instant());
+    reportFaults();
+  }
+
+  private void reportFaults() {
+    Map<String, String> found = faults.find(clock.instant());
+    if (!found.equals(reportedFaults)) {
+      reportedFaults = found;
+      found.forEach(
+          (name, fault) ->
+              LOG.warn(
+                  "new connections can fail with the certificate {} of the {}: {}",
+                  oneLine(name),
+                  port,
+                  oneLine(fault)));
+    }
+  }
+
+  private static String oneLine(String text) {
+    return text.replaceAll("\\p{Cc}", " ");
   }
 
   /** Checks now, and then on {@code worker} whenever {@code timer} finds it due. */
@@ -98,6 +151,7 @@ public final class CertificateExpiry {
     Instant now = clock.instant();
     Instant next = now.plus(MAX_CHECK_INTERVAL);
     Set<X509Certificate> certificates = presented();
+    reportFaults();
     reminders.keySet().retainAll(certificates);
     for (X509Certificate each : certificates) {
       Instant due = reminders.getOrDefault(each, lastTenth(each));
@@ -116,7 +170,7 @@ public final class CertificateExpiry {
     boolean hasExpired = !now.isBefore(end);
     LOG.warn(
         "the certificate {} of the {} {} at {}, and from then on no new connection can be made with it; replace it",
-        certificate.getSubjectX500Principal().getName().replaceAll("\\p{Cc}", " "),
+        oneLine(certificate.getSubjectX500Principal().getName()),
         port,
         hasExpired ? "has expired" : "expires",
         end);
@@ -125,34 +179,24 @@ public final class CertificateExpiry {
     return hasExpired ? latest : earlier(latest, earlier(soon, end));
   }
 
-  /** The chains that a handshake would choose; a key store may also hold unused ones. */
-  private Set<X509Certificate> presented() {
+  private synchronized Set<X509Certificate> presented() {
+    refresh();
     Set<X509Certificate> all = new LinkedHashSet<>();
+    chains.forEach(chain -> all.addAll(chain.certificates()));
+    return all;
+  }
+
+  private void refresh() {
+    chains = new ArrayList<>();
     try {
-      if (keys.get() instanceof X509KeyManager manager) {
-        for (String type : KEY_TYPES) {
-          String[] types = {type};
-          if (manager instanceof X509ExtendedKeyManager extended) {
-            addChain(all, manager, extended.chooseEngineServerAlias(type, null, null));
-            addChain(all, manager, extended.chooseEngineClientAlias(types, null, null));
-          } else {
-            addChain(all, manager, manager.chooseServerAlias(type, null, null));
-          }
-        }
-      }
+      KeyManager manager = keys.get();
+      source = manager instanceof CertificateSource known ? known : null;
+      PresentedChain.addAll(chains, manager);
     } catch (RuntimeException e) {
       // A user's key manager may need a connection to choose. That must not stop the port.
       LOG.debug("the key manager of the {} shows no certificate", port, e);
     }
-    return all;
-  }
-
-  private static void addChain(
-      Set<X509Certificate> all, X509KeyManager manager, @Nullable String alias) {
-    X509Certificate[] chain = alias == null ? null : manager.getCertificateChain(alias);
-    if (chain != null) {
-      all.addAll(List.of(chain));
-    }
+    faults.update(chains);
   }
 
   private static Instant end(X509Certificate certificate) {

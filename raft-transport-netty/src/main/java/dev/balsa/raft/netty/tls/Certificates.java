@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.netty.tls;
 
+import dev.balsa.raft.tls.CertificateSource;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;
@@ -61,7 +62,9 @@ public final class Certificates {
   private final boolean authenticatesPeers;
   private final boolean checksClientHost;
   private final PeerCheck peerCheck;
+  private final RevocationLists revocations;
   private List<FileStamp> stamps;
+  private boolean hasReloadFailed;
   private Loaded current;
 
   /** For handshakes that have begun with it. */
@@ -79,10 +82,12 @@ public final class Certificates {
     this.stamps = stamps();
     this.current = load(0);
     this.former = current;
+    this.revocations =
+        builder.revocations == null ? null : new RevocationLists(builder.revocations);
     this.peerCheck =
         new PeerCheck(
             authenticatesPeers ? () -> current().trust : null,
-            builder.revocations == null ? null : new RevocationLists(builder.revocations),
+            revocations,
             builder.commonNames,
             builder.hosts);
   }
@@ -192,15 +197,33 @@ public final class Certificates {
     // Also if they cannot be used: one warning for each state that they are in.
     stamps = now;
     try {
-      Loaded loaded = load(current.number + 1);
-      former = current;
-      current = loaded;
-      LOG.info("took over {}, valid until {}", fixed != null ? fixed : certificate, loaded.expires);
+      reload();
     } catch (IOException e) {
+      hasReloadFailed = true;
       LOG.warn("{}; the former certificate stays in use, until {}", e.toString(), current.expires);
       reloadAuthorities();
     }
     return current;
+  }
+
+  private void reload() throws IOException {
+    Loaded loaded = load(current.number + 1);
+    former = current;
+    current = loaded;
+    hasReloadFailed = false;
+    LOG.info("took over {}, valid until {}", fixed != null ? fixed : certificate, loaded.expires);
+  }
+
+  /** Returns whether the files are in use. Correcting permissions does not change their stamps. */
+  private synchronized boolean retryFailedReload() {
+    try {
+      if (hasReloadFailed) {
+        reload();
+      }
+      return true;
+    } catch (IOException e) {
+      return false; // logged when the files changed
+    }
   }
 
   /** A rotation of the key that is stuck must not keep a removed CA trusted. */
@@ -275,7 +298,20 @@ public final class Certificates {
    * Names what it has chosen with the number of what the files held: a handshake asks for the key
    * and for the certificates one after the other, and must not get those of two states.
    */
-  private final class Keys extends X509ExtendedKeyManager {
+  private final class Keys extends X509ExtendedKeyManager implements CertificateSource {
+    @Override
+    public String name(boolean isForServer) {
+      Path file = isForServer || clientCertificate == null ? certificate : clientCertificate;
+      synchronized (Certificates.this) {
+        return String.valueOf(file == null ? fixed : file);
+      }
+    }
+
+    @Override
+    public boolean hasUnusableFile() {
+      return !retryFailedReload() || (revocations != null && !revocations.isUsable());
+    }
+
     private static String numbered(Loaded loaded, String alias) {
       return alias == null ? null : loaded.number + "." + alias;
     }

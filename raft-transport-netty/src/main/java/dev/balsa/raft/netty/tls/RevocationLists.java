@@ -50,6 +50,14 @@ final class RevocationLists {
     }
   }
 
+  boolean isUsable() {
+    try {
+      return !current().isEmpty();
+    } catch (CertificateException e) {
+      return false;
+    }
+  }
+
   private synchronized List<CRL> current() throws CertificateException {
     FileStamp now = FileStamp.of(file);
     boolean isChanged = !now.equals(stamp);

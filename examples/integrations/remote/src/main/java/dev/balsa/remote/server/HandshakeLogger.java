@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote.server;
 
+import dev.balsa.raft.tls.CertificateExpiry;
 import dev.balsa.remote.RemoteServer;
 import dev.balsa.remote.common.Failures;
 import io.netty.buffer.ByteBuf;
@@ -12,8 +13,12 @@ import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandler;
 import java.net.SocketAddress;
+import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,7 +32,17 @@ import org.slf4j.LoggerFactory;
 final class HandshakeLogger extends ChannelInboundHandlerAdapter {
   private static final Logger LOG = LoggerFactory.getLogger(RemoteServer.class);
 
+  /** The alerts with which a client rejects the server's certificate (RFC 8446, section 6.2). */
+  private static final Pattern REJECTION =
+      Pattern.compile("Received fatal alert: (\\w*certificate\\w*|unknown_ca)");
+
+  private final @Nullable CertificateExpiry certificates;
   private long nextWarning = System.nanoTime();
+
+  /** Reports to {@code certificates} whether clients accept them; null without TLS. */
+  HandshakeLogger(@Nullable CertificateExpiry certificates) {
+    this.certificates = certificates;
+  }
 
   /** Waits for the first bytes, so that a TCP health check logs nothing. */
   @Override
@@ -37,12 +52,7 @@ final class HandshakeLogger extends ChannelInboundHandlerAdapter {
       SocketAddress client = context.channel().remoteAddress();
       var unused =
           tls.handshakeFuture()
-              .addListener(
-                  handshake -> {
-                    if (!handshake.isSuccess()) {
-                      warn(client, handshake.cause());
-                    }
-                  });
+              .addListener(handshake -> onHandshake(tls, client, handshake.cause()));
     } else if (bytes instanceof ByteBuf first && !mayBeHttp2(first)) {
       first.release();
       warnOfProtocol(context.channel().remoteAddress());
@@ -51,6 +61,18 @@ final class HandshakeLogger extends ChannelInboundHandlerAdapter {
     }
     context.fireChannelRead(bytes);
     context.pipeline().remove(this);
+  }
+
+  private void onHandshake(SslHandler tls, SocketAddress client, @Nullable Throwable failure) {
+    CertificateExpiry own = Objects.requireNonNull(certificates);
+    if (failure == null) {
+      own.onAccepted(List.of(tls.engine().getSession().getLocalCertificates()));
+      return;
+    }
+    warn(client, failure);
+    if (REJECTION.matcher(failure.toString()).find()) {
+      own.onRejected();
+    }
   }
 
   private static boolean mayBeHttp2(ByteBuf first) {

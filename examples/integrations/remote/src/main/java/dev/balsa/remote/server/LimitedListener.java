@@ -19,11 +19,12 @@ final class LimitedListener extends NioServerSocketChannel {
   private final int limit;
   private final PortMeters meters;
   private final AtomicInteger open;
-  private final HandshakeLogger handshakes = new HandshakeLogger();
+  private final HandshakeLogger handshakes;
   private long nextWarning = System.nanoTime();
 
   LimitedListener(int limit, PortMeters meters) {
     this.meters = meters;
+    this.handshakes = new HandshakeLogger(meters.expiry);
     this.open = meters.connections;
     this.limit = limit;
   }

@@ -73,7 +73,7 @@ final class PortMeters {
         to,
         "certificates_expiring",
         "certificates",
-        "Own certificates in the last tenth of their life, or expired",
+        "Own certificates in the last tenth of their life, expired, or unusable",
         () -> expiry == null ? 0 : expiry.expiring());
     if (expiry != null) {
       gauge(
