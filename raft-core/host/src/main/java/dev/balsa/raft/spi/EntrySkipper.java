@@ -47,6 +47,11 @@ public interface EntrySkipper {
   /** The entry as text of any length, for the operator; null if its kind cannot be skipped. */
   @Nullable String describe(byte[] entry);
 
+  /** The type of the entry's command, without any values; null for an entry of Balsa's own. */
+  default @Nullable String typeOf(byte[] entry) {
+    return null;
+  }
+
   /** The command to apply in place of a skipped entry. It is never written to the log. */
   byte[] replacement(SkipId id, byte[] entry);
 

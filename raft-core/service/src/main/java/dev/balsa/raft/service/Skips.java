@@ -151,6 +151,19 @@ final class Skips<R> implements EntrySkipper {
     return operation == null ? inHex(entry) : null;
   }
 
+  @Override
+  public @Nullable String typeOf(byte[] entry) {
+    Operation operation = decodeOrNull(entry);
+    if (!(operation instanceof Operation.Command command)) {
+      return operation instanceof Operation.Time ? "onTime" : null;
+    }
+    try {
+      return commands.decode(command.payload()).getClass().getTypeName();
+    } catch (IOException | RuntimeException | StackOverflowError | LinkageError e) {
+      return "a command"; // a log line must not fail the batch
+    }
+  }
+
   private static String inHex(byte[] bytes) {
     int shown = Math.min(bytes.length, SHOWN_BYTES);
     return "%s bytes: %s%s"

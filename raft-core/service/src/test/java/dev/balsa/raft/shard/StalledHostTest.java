@@ -83,4 +83,36 @@ class StalledHostTest {
       assertThat(log.text()).doesNotContain("slow command", "ms behind");
     }
   }
+
+  @Test
+  void slowCommandsAreLoggedWithTypeAndIndexButNoValuesAtALimitedRate() {
+    hosts.machines =
+        version ->
+            new Leases(version) {
+              @Override
+              protected Long apply(Command command, long index) {
+                if (command instanceof Add
+                    && hosts.node(1).machineControl().equals(machineControl())) {
+                  hosts.monotonicErrors.merge(1L, 2_000L, Long::sum);
+                }
+                return super.apply(command, index);
+              }
+            };
+    var client = hosts.begin().on(1).client(Hosts.SHARD);
+    try (CapturedLog log = new CapturedLog()) {
+      client.propose(new Leases.Grant(1));
+      var slow = client.propose(ADD);
+      client.propose(new Leases.Grant(1));
+      long first = hosts.await(slow).index();
+      hosts.propose(1, ADD);
+      hosts.run(30_000);
+      long third = hosts.await(client.propose(ADD)).index();
+
+      assertThat(log.text().lines().filter(line -> line.contains("slow command")))
+          .satisfiesExactly(
+              line -> assertThat(line).contains("Leases$Add at index " + first + " took 2000 ms"),
+              line -> assertThat(line).contains("Leases$Add at index " + third));
+      assertThat(log.text()).doesNotContain(Long.toString(ADD.amount()));
+    }
+  }
 }

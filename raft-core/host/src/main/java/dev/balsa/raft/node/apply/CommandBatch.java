@@ -3,6 +3,7 @@ package dev.balsa.raft.node.apply;
 
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryType;
+import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.request.Proposal;
 import dev.balsa.raft.spi.StateMachine;
 import java.util.List;
@@ -25,6 +26,16 @@ public final class CommandBatch<R> implements StateMachine.Batch<R> {
 
   /** The index of the command that the state machine read last; 0 if none. */
   private long lastRead;
+
+  /** Null unless the commands are timed. */
+  private NanoClock clock;
+
+  private long lastResultNanos;
+
+  /** The position of the slowest timed command. */
+  int slowest;
+
+  long slowestNanos;
 
   /**
    * @param entries ascending and without gaps
@@ -105,8 +116,26 @@ public final class CommandBatch<R> implements StateMachine.Batch<R> {
     return awaited != null && awaited[offset] != null;
   }
 
+  /** Times each command up to its result, which the machine must then report at once. */
+  void timeCommands(NanoClock clock, long startNanos) {
+    this.clock = clock;
+    this.lastResultNanos = startNanos;
+  }
+
+  private void recordTime(int position) {
+    long now = clock.nanoTime();
+    if (now - lastResultNanos > slowestNanos) {
+      slowestNanos = now - lastResultNanos;
+      slowest = position;
+    }
+    lastResultNanos = now;
+  }
+
   @Override
   public void result(int position, R result) {
+    if (clock != null) {
+      recordTime(position);
+    }
     if (!isAwaited(position)) {
       return;
     }

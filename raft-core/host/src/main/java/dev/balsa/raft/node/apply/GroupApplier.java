@@ -417,9 +417,18 @@ public final class GroupApplier<R> {
     if (transaction != null) {
       transaction.beforeBatch(before);
     }
+    EntrySkipper typed = skipper();
+    if (typed != null) {
+      batch.timeCommands(context.clock, before);
+    }
     machine.apply(batch);
     long elapsed = context.clock.nanoTime() - before;
     context.metrics.applyNanos.record(elapsed);
+    if (typed != null) {
+      worker.slowCommands.onApplied(health.id(), batch, typed);
+    } else {
+      worker.slowCommands.onApplied(health.id(), batch, elapsed);
+    }
     if (transaction != null) {
       transaction.afterBatch(elapsed);
     }
