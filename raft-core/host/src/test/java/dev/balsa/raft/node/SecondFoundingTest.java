@@ -248,9 +248,13 @@ class SecondFoundingTest {
     cluster.network.healAll();
     cluster.tick(5);
     assertThat(founder.node().state()).isEqualTo(NodeState.FAILED);
-    assertThat(founder.status().foundingConflict()).contains("founded twice", "join(...)");
+    assertThat(founder.status().foundingConflict())
+        .contains("founded twice", "join(...)", "wal export")
+        .doesNotContain("reinstate");
     cluster.crash(1);
-    assertThatThrownBy(() -> cluster.start(1)).hasMessageContaining("founded twice");
+    assertThatThrownBy(() -> cluster.start(1))
+        .hasMessageContainingAll("founded twice", "balsa.join")
+        .hasMessageNotContaining("reinstate");
     if (repair) {
       founder.transport.close();
       founder.disk = TestCluster.disk(1, 9_002);

@@ -188,7 +188,7 @@ public final class GroupStart {
       LongFunction<TraceSink> traces)
       throws IOException {
     LogIdentity identity = context.identity;
-    loop.peers().conflicts().requireNotSuperseded(id);
+    loop.peers().conflicts().requireNotSuperseded(id, StoredLevels.latest(log));
     // A replacement's log names its predecessor until the entry that binds it.
     boolean isFirstDirectory = !context.directory.state().isReplacement();
     if (isFirstDirectory) {

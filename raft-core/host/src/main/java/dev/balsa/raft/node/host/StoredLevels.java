@@ -81,7 +81,7 @@ final class StoredLevels {
     }
   }
 
-  private static Membership latest(RecoveredLog log) {
+  static Membership latest(RecoveredLog log) {
     List<Entry> entries = log.configurations();
     Entry last = entries.isEmpty() ? null : entries.get(entries.size() - 1);
     return last == null || last.index() <= log.snapshot().index()

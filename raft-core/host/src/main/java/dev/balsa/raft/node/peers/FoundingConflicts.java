@@ -42,6 +42,11 @@ public final class FoundingConflicts {
           + " that group and readmit it. Add replicas to an existing group with join(...), not"
           + " with group(...) or bootstrap(...)";
 
+  private static final String SOLE_FOUNDER_REMEDY =
+      "This member has founded it alone on an empty directory, and the real cluster lacks the writes that it has acknowledged since. It serves nothing and keeps its files. Save those writes with 'wal export', and move the directory away. Then start it on its real directory or an empty one, with balsa.join in place of balsa.members, or join(...) in place of bootstrap(...)";
+  private static final String EITHER_SIDE_REMEDY =
+      "Most likely it was founded by members with empty directories, so it serves nothing and keeps its files. Check with 'wal compare'. If this directory is the accident, mount the real one, or move it away and start an empty one with join(...); nothing needs forcing while the real members have a quorum. If it holds the real data, stop the other founding's members and run 'wal reinstate' on it";
+
   private record Conflict(Runbook problem, String description, long seenAtNanos, boolean isFinal) {}
 
   private final HostContext context;
@@ -179,7 +184,8 @@ public final class FoundingConflicts {
                 + MemberId.text(peer)
                 + " holds another founding, and this one ("
                 + group.membership().founding()
-                + ") has never had that member");
+                + ") has never had that member",
+            group.membership());
     conflicts.put(
         group.id(),
         new Conflict(Runbook.TWO_FOUNDINGS, String.valueOf(reason.getMessage()), 0, true));
@@ -189,18 +195,19 @@ public final class FoundingConflicts {
   }
 
   /** Refuses to start a replica that was stopped in an earlier run. */
-  public void requireNotSuperseded(long group) {
+  public void requireNotSuperseded(long group, Membership members) {
     if (context.directory.state().supersededGroups().contains(group)) {
       throw superseded(
-          "group " + group + " was founded twice, and this replica was stopped for that");
+          "group " + group + " was founded twice, and this replica was stopped for that", members);
     }
   }
 
-  private static PeerRefusalException superseded(String finding) {
+  private static PeerRefusalException superseded(String finding, Membership members) {
+    // A founding of one member is stopped only by a peer that knows that member's earlier
+    // directory.
+    String remedy = members.members().size() == 1 ? SOLE_FOUNDER_REMEDY : EITHER_SIDE_REMEDY;
     return new PeerRefusalException(
         HandshakeRefusal.WRONG_CLUSTER,
-        finding
-            + ". Most likely it was founded by members with empty directories, so it serves nothing and keeps its files. Check with 'wal compare'. If this directory is the accident, mount the real one, or move it away and start an empty one with join(...); nothing needs forcing while the real members have a quorum. If it holds the real data, stop the other founding's members and run 'wal reinstate' on it"
-            + Runbook.TWO_FOUNDINGS.reference());
+        finding + ". " + remedy + Runbook.TWO_FOUNDINGS.reference());
   }
 }
