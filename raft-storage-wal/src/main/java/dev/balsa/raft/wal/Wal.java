@@ -282,6 +282,14 @@ public final class Wal implements LogEngine {
     return usage.neededShare();
   }
 
+  /**
+   * The usable space on the log's disk, in bytes; {@link Long#MAX_VALUE} if the file system does
+   * not report it. Safe for any thread.
+   */
+  public long freeBytes() {
+    return spares.freeBytes();
+  }
+
   /** How many segment files there are. */
   public int segmentCount() {
     return segments.size();

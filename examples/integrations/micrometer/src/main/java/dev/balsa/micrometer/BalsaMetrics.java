@@ -140,6 +140,7 @@ public final class BalsaMetrics implements MeterBinder, AutoCloseable {
   /** Without isStorageLow, which updates a cache that belongs to the log's writer. */
   private static void register(MeterSet meters, Wal wal) {
     meters.gauge("wal_segments", "Segment files, excluding spares", wal::segmentCount);
+    meters.gauge("wal_free_bytes", "Usable space on the log's disk", wal::freeBytes);
     meters.gauge("wal_trimmed_bytes", "Torn write removed at startup", wal::trimmedBytes);
     meters.gauge("wal_storage_full", "1 if the disk is full", () -> wal.isStorageFull() ? 1 : 0);
     meters.gauge(

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.netty.NettyTransport;
+import dev.balsa.raft.node.HostMetrics;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.Metric;
 import dev.balsa.raft.node.RaftHost;
@@ -108,6 +109,7 @@ class BalsaMetricsTest {
     }
     assertThat(gauge("write_nanos", "phi", "0.99")).isPositive();
     assertThat(gauge("wal_segments")).isPositive();
+    assertThat(gauge("wal_free_bytes")).isPositive();
     assertThat(gauge("wal_storage_full")).isZero();
     assertThat(gauge("transport_peers")).isZero();
     assertThat(registry.getMeters()).noneMatch(meter -> meter.getId().getTag("group") != null);
@@ -216,5 +218,27 @@ class BalsaMetricsTest {
       assertThat(gauge("port_open")).isEqualTo(2);
     }
     assertThat(gauge("port_open")).isNaN();
+  }
+
+  private double bucket(String name, String bound) {
+    return registry.get("balsa." + name + "_buckets").tag("le", bound).functionCounter().count();
+  }
+
+  @Test
+  void bucketsShowTheTailThatTheQuantilesMiss() {
+    var values = new HostMetrics.Recorder();
+    for (int i = 0; i < 2005; i++) {
+      values.record(i < 2000 ? 4 : 2_000_000_000);
+    }
+    MeterSet meters = new MeterSet(registry, Tags.empty());
+    for (String name : List.of("call_nanos", "size")) {
+      meters.histogram(new Metric(Metric.Kind.HISTOGRAM, name, "any", "Any"), values.histogram());
+    }
+    assertThat(gauge("call_nanos", "phi", "0.99")).isEqualTo(7);
+    assertThat(bucket("call_seconds", "1.073741824")).isEqualTo(2000);
+    assertThat(bucket("call_seconds", "2.147483648")).isEqualTo(2005);
+    assertThat(bucket("size", "3.0")).isZero();
+    assertThat(bucket("size", "7.0")).isEqualTo(2000);
+    assertThat(bucket("size", "+Inf")).isEqualTo(2005);
   }
 }

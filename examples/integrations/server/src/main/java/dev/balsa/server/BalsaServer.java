@@ -99,9 +99,12 @@ public final class BalsaServer<C, R, M extends TypedMachine<C, R>> implements Au
     return new IllegalStateException("this server has no such port; set " + bind.property());
   }
 
-  /** The registry behind {@code /metrics}, to which the application may add its own meters. */
+  /**
+   * The registry behind {@code /metrics}, to which the application may add its own meters. While
+   * one of those throws, or they take over 4 s, only the server's are served.
+   */
   public MeterRegistry meters() {
-    return member.registry;
+    return member.meters.shared;
   }
 
   /** Whether this member has caught up and serves. Does not block. */

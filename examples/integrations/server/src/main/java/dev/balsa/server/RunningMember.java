@@ -27,10 +27,6 @@ import dev.balsa.server.host.RemoteFactory;
 import dev.balsa.server.settings.ListenAddress;
 import dev.balsa.server.settings.SettingException;
 import dev.balsa.server.settings.Settings;
-import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
-import io.micrometer.core.instrument.binder.system.UptimeMetrics;
-import io.micrometer.prometheusmetrics.PrometheusConfig;
-import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.util.ArrayDeque;
@@ -58,7 +54,7 @@ import org.slf4j.LoggerFactory;
 final class RunningMember implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(BalsaServer.class);
 
-  final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+  final ServerMetrics meters = new ServerMetrics();
   final CompletableFuture<Void> terminated = new CompletableFuture<>();
   final HostFactory factory;
   final RemoteFactory remote;
@@ -105,7 +101,7 @@ final class RunningMember implements AutoCloseable {
         !settings.has(IMPORT_FROM) || machine instanceof DurableStateMachine<?>,
         IMPORT_FROM.property(),
         "needs a state machine with a database, such as a JdbcMachine");
-    opened.push(registry::close);
+    opened.push(meters);
     // First, so that liveness passes during a long restore or replay.
     openManagementPort();
     requireFreePorts();
@@ -131,9 +127,8 @@ final class RunningMember implements AutoCloseable {
       metrics.include(server::visitMetrics);
       remote.advertiseIn(node);
     }
-    metrics.bindTo(registry);
-    new JvmMemoryMetrics().bindTo(registry);
-    new UptimeMetrics().bindTo(registry);
+    metrics.include(factory::visitMetrics);
+    meters.bind(metrics);
 
     health = new HostHealth(host, node, null, Readiness.PATIENCE);
     supervise(node);
@@ -159,7 +154,7 @@ final class RunningMember implements AutoCloseable {
               ListenAddress.resolve(property, bind),
               this::isLive,
               () -> hasApplicationStarted && isReady(),
-              registry::scrape);
+              meters::scrape);
       opened.push(port);
       managementAddress = bind.substring(0, bind.lastIndexOf(':') + 1) + port.port();
     } catch (IOException e) {

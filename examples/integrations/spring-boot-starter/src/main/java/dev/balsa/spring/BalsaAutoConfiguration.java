@@ -132,7 +132,9 @@ public final class BalsaAutoConfiguration {
       RaftHost host, HostFactory factory, ObjectProvider<Shards<?, ?, ?>> shards) {
     BalsaMetrics.Builder metrics = factory.metrics(host);
     shards.ifAvailable(metrics::shards);
-    return metrics.build();
+    BalsaMetrics built = metrics.build();
+    built.include(factory::visitMetrics);
+    return built;
   }
 
   @Configuration(proxyBeanMethods = false)

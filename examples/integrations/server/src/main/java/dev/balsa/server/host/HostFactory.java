@@ -23,6 +23,7 @@ import dev.balsa.micrometer.ObservedLog;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.MetricVisitor;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftHostBuilder;
@@ -40,6 +41,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -60,6 +62,7 @@ public final class HostFactory {
   private final String bind;
   private final String token;
   private final Members founders;
+  private final SoleFounder soleFounder = new SoleFounder();
   private final Consumer<RaftHostBuilder> hostChanges;
   private List<String> seeds;
 
@@ -126,6 +129,11 @@ public final class HostFactory {
         .wal(log)
         .perGroup(settings.isOn(METRICS_PER_GROUP))
         .perPeer(settings.isOn(METRICS_PER_PEER));
+  }
+
+  /** The metrics of the settings, for {@link BalsaMetrics#include}. */
+  public void visitMetrics(MetricVisitor visitor) {
+    soleFounder.visitMetrics(visitor);
   }
 
   private static Members founders(Settings settings, long id) {
@@ -271,7 +279,15 @@ public final class HostFactory {
     checkImport(isSharded);
     restoreIfAsked(isSharded);
     layout.create();
-    return open();
+    RaftHost started = open();
+    if (founders.addresses().keySet().equals(Set.of(started.self().id()))) {
+      soleFounder.watch(
+          started,
+          self == null
+              ? "Replace balsa.members by balsa.join and balsa.peer.bind"
+              : "Set balsa.pods.founders to 0");
+    }
+    return started;
   }
 
   private static boolean isBindFailure(@Nullable Throwable failure) {
