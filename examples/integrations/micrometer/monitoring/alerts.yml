@@ -193,7 +193,7 @@ groups:
 
       - alert: BalsaApplyStalled
         expr: balsa_groups_apply_stalled > 0
-        for: 5m
+        for: 1m
         labels: {severity: warning, problem: apply-stalled}
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} state machine(s) are behind"
@@ -208,6 +208,15 @@ groups:
           summary: "{{ $labels.job }}: a member cannot catch up in {{ $value }} group(s)"
           description: "The log names the member. Check its link, disk and state machine."
           runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#slow-hosts"
+
+      - alert: BalsaSoleFounderAtRisk
+        expr: balsa_sole_founder_at_risk > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: after a disk loss, this member would found a second cluster"
+          description: "Replace balsa.members by balsa.join, or set balsa.pods.founders to 0, and restart it."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#sole-founder"
 
       - alert: BalsaFeatureLevelBehind
         expr: max by (job) (balsa_groups_below_feature_level) > 0

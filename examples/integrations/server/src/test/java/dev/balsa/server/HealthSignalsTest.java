@@ -80,7 +80,8 @@ class HealthSignalsTest extends Servers {
     var node = blocked.group().node();
     try {
       var unused =
-          node.readLocally(() -> node.after(Duration.ofMillis(100)).thenRun(released::join));
+          node.readLocally(
+              () -> node.after(Duration.ofMillis(100)).thenRun(released::join).isDone());
       await(() -> node.condition().has(Limit.APPLY_BEHIND));
       await(() -> http(blocked, "/readyz").getResponseCode() == 503);
       assertThat(http(blocked, "/livez").getResponseCode()).isEqualTo(200);
