@@ -490,6 +490,30 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-antrun-plugin</artifactId>
           <version>${maven-antrun-plugin.version}</version>
+          <executions>
+            <execution>
+              <!--
+                Shading writes its jar in every build, and a jar with a new modification time makes Maven compile all modules
+                above it. So a jar with unchanged bytes gets its earlier time back. Modules that shade bind this to "package".
+              -->
+              <id>keep-time-of-unchanged-jar</id>
+              <phase>none</phase>
+              <goals>
+                <goal>run</goal>
+              </goals>
+              <configuration>
+                <target>
+                  <copy todir="${project.build.directory}/last-shaded" overwrite="true">
+                    <fileset file="${project.build.directory}/${project.build.finalName}.jar">
+                      <different targetdir="${project.build.directory}/last-shaded"/>
+                    </fileset>
+                  </copy>
+                  <copy file="${project.build.directory}/last-shaded/${project.build.finalName}.jar"
+                        todir="${project.build.directory}" overwrite="true" preservelastmodified="true"/>
+                </target>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <!-- Writes a POM that needs no parent and has every property replaced by its value. -->

@@ -131,11 +131,14 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
-        <configuration>
-          <!-- Otherwise a second build would shade the shaded jar. -->
-          <forceCreation>true</forceCreation>
-        </configuration>
         <executions>
+          <execution>
+            <id>default-jar</id>
+            <configuration>
+              <!-- Otherwise a second build would shade the shaded jar. -->
+              <forceCreation>true</forceCreation>
+            </configuration>
+          </execution>
           <execution>
             <!-- A placeholder for "mvn compile", as in raft-core's POM. -->
             <id>attach-test-jar</id>
@@ -264,6 +267,16 @@
                 </fileset>
               </filesets>
             </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>keep-time-of-unchanged-jar</id>
+            <phase>package</phase>
           </execution>
         </executions>
       </plugin>
