@@ -151,6 +151,15 @@ final class ConnectionBackend implements Backend {
         : asSqlException(statements.get().stop("cannot roll back", failure));
   }
 
+  /** A rejection undoes all writes on every member, whether or not that has rolled back. */
+  @Override
+  public void haltUnlessRejected(String reason) throws SQLException {
+    if (!statements.get().isInCommand()) {
+      throw halt("cannot roll back", reason);
+    }
+    statements.get().call().rollbackDoubt = reason;
+  }
+
   @Override
   public void warnOnce(String text) {
     if (isInCall.getAsBoolean() && warnings.add(text)) {

@@ -17,12 +17,18 @@ final class MachineCall {
   /** The last failure of a statement. Unless it rejects the command, other members may lack it. */
   @Nullable Throwable localFailure;
 
+  /** Why a restarted member may not have rolled back as this call has; null if it would have. */
+  @Nullable String rollbackDoubt;
+
   MachineCall(long number) {
     this.number = number;
   }
 
   /** Called when {@code apply} has returned. Its result must not stand if it has rolled back. */
   void requireNoRollback() {
+    if (rollbackDoubt != null) {
+      throw new IllegalStateException("cannot roll back: " + rollbackDoubt);
+    }
     if (!hasRolledBack) {
       return;
     }

@@ -105,7 +105,10 @@ class KeptSessionTest {
                   replica.run(
                       machine -> {
                         kept[0].createStatement().execute("INSERT INTO t VALUES (1)");
-                        return kept[0].getAutoCommit();
+                        if (!kept[0].getAutoCommit()) {
+                          kept[0].rollback();
+                        }
+                        return "ended";
                       }))
           .hasMessageContainingAll("cannot apply", "within one call");
     }

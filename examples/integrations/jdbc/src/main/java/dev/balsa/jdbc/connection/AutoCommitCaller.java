@@ -7,7 +7,10 @@ import org.jspecify.annotations.NullMarked;
 /**
  * The code that is reading or setting the auto-commit mode. Some libraries rely on an answer from
  * an earlier call, which a restarted member has not given. JDBC does not show that, so the stack
- * must. Stored commands depend on these rules, so a change needs a feature level.
+ * must.
+ *
+ * <p><b>Frozen.</b> Removing or changing a rule would change the results of stored commands. Add no
+ * library either: the remedy for others is to open and close each session within one call.
  */
 @NullMarked
 enum AutoCommitCaller {
@@ -25,6 +28,9 @@ enum AutoCommitCaller {
 
   /** JDBI's last check before it runs the callback of a transaction. */
   JDBI_BEGIN,
+
+  /** JDBI, which remembers the mode and turns auto-commit off. */
+  JDBI_TURN_OFF,
 
   /** JDBI, which restores the mode that its handle remembers. */
   JDBI_END,
@@ -49,6 +55,21 @@ enum AutoCommitCaller {
                         .anyMatch(
                             frame ->
                                 frame.getClassName().contains(".LazyConnectionDataSourceProxy$")));
+  }
+
+  /** Whether the caller is JDBI, and not code that has called {@code Handle.isInTransaction}. */
+  boolean isJdbiItself() {
+    if (this != JDBI) {
+      return this == JDBI_BEGIN || this == JDBI_TURN_OFF || this == JDBI_END;
+    }
+    return StackWalker.getInstance()
+        .walk(
+            frames ->
+                frames
+                    .dropWhile(frame -> of(frame) != JDBI)
+                    .dropWhile(frame -> frame.getMethodName().equals("isInTransaction"))
+                    .limit(1)
+                    .anyMatch(frame -> frame.getClassName().contains(".jdbi.v3.")));
   }
 
   private static AutoCommitCaller firstIn(Iterator<StackWalker.StackFrame> frames) {
@@ -78,6 +99,7 @@ enum AutoCommitCaller {
     } else if (type.contains(".core.transaction.LocalTransactionHandler")) {
       return switch (frame.getMethodName()) {
         case "<init>", "isInTransaction" -> JDBI;
+        case "begin" -> JDBI_TURN_OFF;
         case "restoreAutoCommitState" -> JDBI_END;
         default -> OTHER;
       };

@@ -69,4 +69,7 @@ public interface Backend {
 
   /** Returns the exception to throw. This member halts even if {@code apply} catches that. */
   SQLException halt(String what, String reason);
+
+  /** Halts this member if {@code apply} returns a result. Outside a command, it halts at once. */
+  void haltUnlessRejected(String reason) throws SQLException;
 }
