@@ -23,10 +23,10 @@ enum Readiness {
   private static final int TIMEOUT_MILLIS = 2_000;
   private static final String OK = "HTTP/1.1 200";
 
-  /** Asks the member on this port of loopback whether it serves linearizable reads. */
+  /** Asks the member on this port of loopback whether it serves and votes. */
   static Readiness of(int port) {
     Readiness readiness = get(port, "/readyz");
-    // A learner passes /readyz, but refuses linearizable reads.
+    // A learner passes /readyz, but cannot yet make up for a stopped voter.
     return readiness == READY ? get(port, "/readyz/non_learner") : readiness;
   }
 

@@ -123,13 +123,22 @@ public final class Probe {
     }
   }
 
-  /** Tries one linearizable read for up to 2 s. Returns null if it works, and else the reason. */
+  /**
+   * Tries one linearizable read for up to 2 s. Returns null if it works on a voter, and else the
+   * reason.
+   */
   public static String tryRead(ManagedChannel channel) {
     try {
       KVGrpc.newBlockingStub(channel)
           .withDeadlineAfter(ATTEMPT.toMillis(), TimeUnit.MILLISECONDS)
           .range(RangeRequest.newBuilder().setKey(HEALTH_KEY).build());
-      return null;
+      // A new or repaired member serves before it votes, but cannot yet make up for a stopped one.
+      boolean isLearner =
+          MaintenanceGrpc.newBlockingStub(channel)
+              .withDeadlineAfter(ATTEMPT.toMillis(), TimeUnit.MILLISECONDS)
+              .status(StatusRequest.getDefaultInstance())
+              .getIsLearner();
+      return isLearner ? "it is still a learner" : null;
     } catch (StatusRuntimeException e) {
       // A refused connection backs off for seconds; the member may be there the next moment.
       channel.resetConnectBackoff();

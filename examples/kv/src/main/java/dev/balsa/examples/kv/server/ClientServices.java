@@ -83,11 +83,7 @@ final class ClientServices {
             new HealthStatusManager().getHealthService());
     Door door =
         new Door(
-            leaderWatch,
-            () -> context.replica().status().membership().learners().contains(context.memberId()),
-            context.callers(),
-            context.requests(),
-            context.limits().maxMessageBytes());
+            leaderWatch, context.callers(), context.requests(), context.limits().maxMessageBytes());
 
     Gateway gateway =
         new Gateway(

@@ -109,7 +109,9 @@ class RepairingMemberTest {
         () -> {
           try {
             assertThat(count(member, "third", false)).isOne();
-            return true;
+            return !MaintenanceGrpc.newBlockingStub(to(member))
+                .status(StatusRequest.getDefaultInstance())
+                .getIsLearner();
           } catch (StatusRuntimeException e) {
             return false;
           }

@@ -150,8 +150,13 @@ class MembershipTest {
       for (int i = 0; i < 6; i++) {
         Shell.etcdctl(third.endpoint() + "," + at, "put", "beside-a-learner", "b").succeeds();
       }
-      assertThat(Shell.etcdctl(third.endpoint(), "role", "add", "r").fails(1).err())
-          .contains("etcdserver: rpc not supported for learner");
+      Shell.etcdctl(third.endpoint(), "role", "add", "r").succeeds();
+      String lease = Shell.etcdctl(at, "lease", "grant", "600").succeeds().out().split(" ")[1];
+      assertThat(
+              Shell.etcdctl(third.endpoint(), "lease", "keep-alive", "--once", lease)
+                  .succeeds()
+                  .out())
+          .contains("TTL(600)");
       assertThat(Shell.etcdctl(third.endpoint(), "endpoint", "status").succeeds().out())
           .contains(", false, true, ");
 

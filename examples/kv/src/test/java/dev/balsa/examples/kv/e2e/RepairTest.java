@@ -57,7 +57,7 @@ class RepairTest {
 
   @AfterEach
   void allVoteUnderTheirIdsNamesAndUrls() {
-    // A learner refuses linearizable reads.
+    // This also waits until no member is a learner.
     cluster.awaitServing();
     assertThat(memberList()).isEqualTo(memberList);
   }

@@ -147,7 +147,7 @@ public final class ServiceFixture implements AutoCloseable {
             .directExecutor()
             .intercept(
                 new Door(
-                    leaderWatch, () -> replica.isLearner, context.callers(), context.requests()))
+                    leaderWatch, context.callers(), context.requests(), Door.MAX_MESSAGE_BYTES))
             .intercept(new Certificates())
             .addService(new KvService(context))
             .addService(new WatchService(context, parts.watches.hub(), leaderWatch))

@@ -60,19 +60,14 @@ public final class Door implements ServerInterceptor {
           MaintenanceGrpc.getSnapshotMethod().getFullMethodName());
 
   private final LeaderWatch leaderWatch;
-  private final BooleanSupplier isLearner;
   private final Callers callers;
   private final Requests requests;
   private final int maxMessageBytes;
 
-  /**
-   * The door of a member.
-   *
-   * @param isLearner whether that has no vote
-   */
+  /** For released programs. A learner serves as a follower does, so {@code isLearner} is unused. */
   public Door(
       LeaderWatch leaderWatch, BooleanSupplier isLearner, Callers callers, Requests requests) {
-    this(leaderWatch, isLearner, callers, requests, MAX_MESSAGE_BYTES);
+    this(leaderWatch, callers, requests, MAX_MESSAGE_BYTES);
   }
 
   /** The same with another limit for the size of a message. */
@@ -82,9 +77,13 @@ public final class Door implements ServerInterceptor {
       Callers callers,
       Requests requests,
       int maxMessageBytes) {
+    this(leaderWatch, callers, requests, maxMessageBytes);
+  }
+
+  /** Checks the calls of one member. */
+  public Door(LeaderWatch leaderWatch, Callers callers, Requests requests, int maxMessageBytes) {
     this.maxMessageBytes = maxMessageBytes;
     this.leaderWatch = leaderWatch;
-    this.isLearner = isLearner;
     this.callers = callers;
     this.requests = requests;
   }
@@ -109,7 +108,6 @@ public final class Door implements ServerInterceptor {
     ServerCall<Q, A> served = isHeld ? heldUntilFresh(call) : call;
     return new MessageCheck<>(
         call,
-        headers.get(LearnerRules.CLIENT_VERSION),
         context,
         context == Context.current()
             ? next.startCall(served, headers)
@@ -157,15 +155,12 @@ public final class Door implements ServerInterceptor {
 
   private final class MessageCheck<Q> extends SimpleForwardingServerCallListener<Q> {
     private final ServerCall<Q, ?> call;
-    private final String clientVersion;
     private final Context context;
     private boolean isRefused;
 
-    MessageCheck(
-        ServerCall<Q, ?> call, String clientVersion, Context context, ServerCall.Listener<Q> next) {
+    MessageCheck(ServerCall<Q, ?> call, Context context, ServerCall.Listener<Q> next) {
       super(next);
       this.call = call;
-      this.clientVersion = clientVersion;
       this.context = context;
     }
 
@@ -181,9 +176,6 @@ public final class Door implements ServerInterceptor {
         refuse(tooLarge(bytes, limit));
       } else if (lacksStateFor(call)) {
         refuse((requests.isRepairing() ? KvError.REPAIRING : KvError.TIMED_OUT).status());
-      } else if (isLearner.getAsBoolean()
-          && !LearnerRules.serves(call.getMethodDescriptor(), message, clientVersion)) {
-        refuse(LearnerRules.refusal(call.getMethodDescriptor(), clientVersion));
       } else {
         super.onMessage(message);
       }

@@ -8,6 +8,7 @@ import static dev.balsa.examples.kv.server.ServiceFixture.rangeRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 import dev.balsa.examples.kv.machine.Command;
 import dev.balsa.examples.kv.machine.KvError;
 import dev.balsa.examples.kv.machine.KvMachine;
@@ -439,10 +440,15 @@ class LeaseTest {
   }
 
   @Test
-  void aStreamRefusedByALearnerIsForgotten() {
-    fixture.replica.isLearner = true;
+  void aStreamWhoseMessageIsRefusedIsForgotten() {
+    var padding =
+        UnknownFieldSet.Field.newBuilder()
+            .addLengthDelimited(ByteString.copyFrom(new byte[Door.MAX_MESSAGE_BYTES]));
+    var unknown = UnknownFieldSet.newBuilder().addField(99, padding.build()).build();
     Heard heard = new Heard();
-    ServiceFixture.wantingLeader(fixture.asyncLease).leaseKeepAlive(heard).onNext(keepAlive(7));
+    ServiceFixture.wantingLeader(fixture.asyncLease)
+        .leaseKeepAlive(heard)
+        .onNext(keepAlive(7).toBuilder().setUnknownFields(unknown).build());
     assertThat(heard.failure).isNotNull();
     assertThat(fixture.leaderWatch.size()).isZero();
   }

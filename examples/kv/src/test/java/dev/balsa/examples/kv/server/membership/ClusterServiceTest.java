@@ -16,8 +16,6 @@ import dev.balsa.examples.kv.proto.MemberPromoteRequest;
 import dev.balsa.examples.kv.proto.MemberRemoveRequest;
 import dev.balsa.examples.kv.proto.MemberUpdateRequest;
 import dev.balsa.examples.kv.proto.MoveLeaderRequest;
-import dev.balsa.examples.kv.proto.SnapshotRequest;
-import dev.balsa.examples.kv.proto.StatusRequest;
 import dev.balsa.examples.kv.server.ServiceFixture;
 import dev.balsa.examples.kv.settings.Limits;
 import dev.balsa.raft.model.Refusal;
@@ -274,7 +272,7 @@ class ClusterServiceTest {
     assertFails(KvError.MEMBER_NOT_FOUND, () -> update(0x1234, "http://d:1"));
   }
 
-  // ---------------------------------------------------------------- without a leader, on learners
+  // ---------------------------------------------------------------- without a leader
 
   @ParameterizedTest
   @ValueSource(strings = {"CHANGE_PENDING", "NO_COMMIT_IN_TERM", "TRANSFERRING", "TIMED_OUT"})
@@ -303,25 +301,6 @@ class ClusterServiceTest {
         .withMessageContaining("UNAVAILABLE: etcdserver: unhealthy cluster");
     fixture.replica.refusal = null;
     assertThat(list()).hasSize(1);
-  }
-
-  @Test
-  void aLearnerServesItsOwnStateAndNothingElse() {
-    fixture.replica.isLearner = true;
-    assertFails(KvError.NOT_FOR_LEARNERS, () -> list());
-    assertFails(KvError.NOT_FOR_LEARNERS, () -> fixture.put("a", "1"));
-    assertFails(
-        KvError.NOT_FOR_LEARNERS,
-        () -> fixture.kv.range(ServiceFixture.rangeRequest("a", "").build()));
-    assertThat(
-            fixture
-                .kv
-                .range(ServiceFixture.rangeRequest("a", "").setSerializable(true).build())
-                .getCount())
-        .isZero();
-    assertThat(fixture.maintenance.status(StatusRequest.getDefaultInstance()).hasHeader()).isTrue();
-    assertThat(fixture.maintenance.snapshot(SnapshotRequest.getDefaultInstance()).next().getBlob())
-        .isNotEmpty();
   }
 
   // ---------------------------------------------------------------- moving the leader

@@ -49,9 +49,6 @@ public final class LocalReplica implements Replica {
 
   public RoleType role = RoleType.LEADER;
 
-  /** Whether this member is taken for a learner. */
-  public boolean isLearner;
-
   /** The configuration in force. */
   public Membership membership =
       Membership.bootstrap(List.of(Member.of(MEMBER, "127.0.0.1:1\nhttp://127.0.0.1:1")));
