@@ -119,6 +119,19 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
     return new Builder(List.of(addresses));
   }
 
+  /**
+   * Applies a command in the only group, exactly once if the call succeeds. This is {@link
+   * #propose(Object)}, under the name that has the same guarantee on a member's {@code TypedGroup}.
+   */
+  public CompletableFuture<Indexed<R>> execute(C command) {
+    return propose(command);
+  }
+
+  /** As {@link #execute(Object)}, in a shard. */
+  public CompletableFuture<Indexed<R>> execute(long shard, C command) {
+    return propose(shard, command);
+  }
+
   /** Applies a command in the only group. */
   public CompletableFuture<Indexed<R>> propose(C command) {
     return propose(0, command);

@@ -64,7 +64,7 @@ class ServerPagesTest {
     var settings = Map.of("id", 1, "data-dir", directory, "members", "1=127.0.0.1:0");
     try (var server = BalsaServer.of(new Locks()).start(settings)) {
       var locks = server.group();
-      long token = locks.proposeOnce("job-1", new Acquire("ann", "printer", 600)).get().value();
+      long token = locks.execute(new Acquire("ann", "printer", 600)).get().value();
       assertEquals(token, locks.read(machine -> machine.holder("printer")).get());
     }
 

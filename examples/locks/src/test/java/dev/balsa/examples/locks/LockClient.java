@@ -10,10 +10,10 @@ class LockClient {
     String owner = UUID.randomUUID().toString();
     try (var client = RemoteClient.builder(args).build(Locks.PROTOCOL);
         var watch = client.watch("printer")) {
-      long token = client.propose(new Locks.Acquire(owner, "printer", 60)).get().value();
+      long token = client.execute(new Locks.Acquire(owner, "printer", 60)).get().value();
       watch.until(holder -> holder == token).get(30, TimeUnit.SECONDS);
       System.out.println("printing with token " + token);
-      client.propose(new Locks.Release(owner)).get();
+      client.execute(new Locks.Release(owner)).get();
     }
   }
 }

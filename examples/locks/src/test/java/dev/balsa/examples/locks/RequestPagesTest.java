@@ -29,6 +29,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -62,16 +63,36 @@ class RequestPagesTest {
   void aKeyedCommandRunsOnce() throws Exception {
     TypedGroup<Command, Long, Locks> locks = server.group();
     Command acquire = new Acquire("zoe", "printer", 60);
-    long token = locks.proposeOnce("zoe/request-1", acquire).get().value();
+    long token = locks.execute(acquire).get().value();
     long holder = locks.read(machine -> machine.holder("printer")).get();
     assertThat(holder).isEqualTo(token);
+    locks.execute(new Locks.Release("zoe")).get();
 
     Applied<Long> first = locks.proposeOnce("zoe/request-1", acquire).get();
     Applied<Long> again = locks.proposeOnce("zoe/request-1", acquire).get(); // the same token
-    assertThat(List.of(first.value(), again.value())).containsOnly(token);
+    assertThat(again.value()).isEqualTo(first.value()).isGreaterThan(token);
 
     locks.client().changeLimits(SessionLimits.DEFAULT.withTimeToLive(Duration.ofHours(6))).get();
     await(() -> SessionLimits.of(locks.node()).orElseThrow().timeToLive().toHours() == 6);
+  }
+
+  @Test
+  void executeTakesTenThousandCallsFromSeveralThreads() throws Exception {
+    locks.execute(new Acquire("zoe", "printer", 3600)).get();
+    var patient = locks.withRetryTime(Duration.ofMinutes(2));
+    var calls =
+        IntStream.range(0, 10_000)
+            .parallel()
+            .mapToObj(i -> patient.execute(new Renew("zoe")))
+            .toList();
+    assertThat(calls.stream().map(call -> call.join().index()).distinct().count())
+        .isEqualTo(10_000);
+  }
+
+  @Test
+  void waitingForExecuteOnTheApplyThreadThrows() {
+    var blocked = locks.read(machine -> locks.execute(new Renew("zoe")).join());
+    assertThat(blocked.handle((none, failure) -> failure).join()).hasMessageContaining("deadlock");
   }
 
   @Test
@@ -95,8 +116,7 @@ class RequestPagesTest {
 
   @Test
   void reads() throws Exception {
-    long index =
-        locks.proposeOnce("zoe/request-1", new Acquire("zoe", "printer", 60)).get().index();
+    long index = locks.execute(new Acquire("zoe", "printer", 60)).get().index();
     // Later, on any member:
     long holder = locks.readAtLeast(index, machine -> machine.holder("printer")).get();
     assertThat(holder).isEqualTo(index);
@@ -143,7 +163,7 @@ class RequestPagesTest {
   void remoteClient() throws Exception {
     String[] addresses = {server.remoteAddress()};
     var client = RemoteClient.builder(addresses).build(Locks.PROTOCOL);
-    long token = client.propose(new Acquire("zoe", "printer", 60)).get().value();
+    long token = client.execute(new Acquire("zoe", "printer", 60)).get().value();
     long holder = client.query("printer").get();
     client.close();
     assertThat(holder).isEqualTo(token);
@@ -152,8 +172,7 @@ class RequestPagesTest {
   @Test
   void waitersLearnOfTheRelease() throws Exception {
     locks.propose(new Acquire("zoe", "printer", 600)).get();
-    long token =
-        locks.proposeOnce("max/request-1", new Acquire("max", "printer", 60)).get().value();
+    long token = locks.execute(new Acquire("max", "printer", 60)).get().value();
     CompletableFuture<Long> granted =
         locks.readWhen(
             machine -> machine.holder("printer"),

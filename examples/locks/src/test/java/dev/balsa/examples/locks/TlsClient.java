@@ -12,7 +12,7 @@ class TlsClient {
     var builder = RemoteClient.builder(args).tls(tls.keyManager(), tls.trustManager());
     try (var client = builder.build(Locks.PROTOCOL)) {
       var acquire = new Locks.Acquire(UUID.randomUUID().toString(), "printer", 3600);
-      long token = client.propose(acquire).get().value();
+      long token = client.execute(acquire).get().value();
       System.out.println("token " + token + ", holder " + client.query("printer").get());
     }
   }

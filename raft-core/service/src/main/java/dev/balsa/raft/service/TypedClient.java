@@ -50,7 +50,7 @@ public final class TypedClient<C, R> {
   /** Set instead of the route if each call looks its member up. */
   private final @Nullable Supplier<CompletableFuture<RaftNode<Applied<R>>>> lookup;
 
-  private final Duration retryTime;
+  final Duration retryTime;
   private final Session.@Nullable Owner owner;
 
   /** The state machine's codec, if it is to encode the commands in place of {@link #commands}. */

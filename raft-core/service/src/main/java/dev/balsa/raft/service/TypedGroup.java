@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Writes to and reads from one group through one of its members, which need not be the leader.
  *
  * <pre>{@code
- * long token = locks.proposeOnce("request-1", new Acquire("alice", "nightly", 30)).get().value();
+ * long token = locks.execute(new Acquire("alice", "nightly", 30)).get().value();
  * long holder = locks.read(machine -> machine.holder("nightly")).get();
  * }</pre>
  *
@@ -39,8 +39,14 @@ public final class TypedGroup<C, R, M extends TypedMachine<C, R>> {
   private final RaftNode<Applied<R>> node;
   private final M machine;
   private final TypedClient<C, R> client;
+  private final ManagedSession<C, R> session;
 
-  private TypedGroup(RaftNode<Applied<R>> node, M machine, TypedClient<C, R> client) {
+  private TypedGroup(
+      RaftNode<Applied<R>> node,
+      M machine,
+      TypedClient<C, R> client,
+      ManagedSession<C, R> session) {
+    this.session = session;
     this.node = node;
     this.machine = machine;
     this.client = client;
@@ -61,12 +67,32 @@ public final class TypedGroup<C, R, M extends TypedMachine<C, R>> {
           "group %s does not run this %s on this member; pass the object that the node was started with"
               .formatted(node.group(), machine.getClass().getName()));
     }
-    return new TypedGroup<>(node, machine, TypedClient.of(machine.commandCodec(), node));
+    return new TypedGroup<>(
+        node,
+        machine,
+        TypedClient.of(machine.commandCodec(), node),
+        machine.managedSessionOn(node));
   }
 
   /**
-   * Applies a command at most once per key, with retries. A repeat returns the first result. See
-   * {@link TypedClient#proposeOnce}.
+   * Applies a command at most once, and exactly once if the call succeeds. It {@linkplain
+   * #withRetryTime retries} through a session that this member opens, replaces and closes by
+   * itself. After an unknown outcome, calling this again is a new command; a caller that must be
+   * able to repeat one needs {@link #proposeOnce}.
+   *
+   * <p>Calls in flight together may be applied in any order. Beyond 1,024 of them, further ones
+   * wait for their turn. They are refused with {@code TIMED_OUT} after the retry time, but no
+   * sooner than 5 s, and with {@code OVERLOADED} if 64 MiB are waiting. Cancelling the future does
+   * not stop the call.
+   */
+  public CompletableFuture<Applied<R>> execute(C command) {
+    return session.execute(command, client.retryTime);
+  }
+
+  /**
+   * Applies a command at most once per key, with retries. A repeat returns the first result. The
+   * group keeps each key for its time to live, so use {@link #execute} unless you have a request
+   * id. See {@link TypedClient#proposeOnce}.
    *
    * @param key 1 to 255 characters; all clients of the group share the keys
    */
@@ -97,7 +123,7 @@ public final class TypedGroup<C, R, M extends TypedMachine<C, R>> {
     return node.readyTerm();
   }
 
-  /** Opens a session, which applies each of its commands at most once and needs no keys. */
+  /** Opens a session that the caller keeps alive and closes. {@link #execute} is simpler. */
   public CompletableFuture<Session<C, R>> openSession() {
     return client.openSession();
   }
@@ -148,11 +174,11 @@ public final class TypedGroup<C, R, M extends TypedMachine<C, R>> {
   }
 
   /**
-   * A view whose keyed commands and sessions retry for this long; 0 to 1 day, by default 30 s. See
-   * {@link TypedClient#withRetryTime}.
+   * A view whose {@link #execute}, keyed commands and sessions retry for this long; 0 to 1 day, by
+   * default 30 s. See {@link TypedClient#withRetryTime}.
    */
   public TypedGroup<C, R, M> withRetryTime(Duration time) {
-    return new TypedGroup<>(node, machine, client.withRetryTime(time));
+    return new TypedGroup<>(node, machine, client.withRetryTime(time), session);
   }
 
   /** The client behind the writes, for rarer calls such as {@link TypedClient#changeLimits}. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.RejectedException.Reason;
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shapes;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,6 +43,8 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
 
   private final Codec<C> commands;
   private final Codec<R> storedResults;
+  private final AtomicReference<@Nullable ManagedSession<C, R>> managedSession =
+      new AtomicReference<>();
   private long entryIndex;
 
   /** What {@link #apply(Object, long)} has thrown by its own fault; null between commands. */
@@ -155,6 +159,14 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
    */
   protected final long currentMachineCallNumber() {
     return control.calls;
+  }
+
+  /** Kept here, so that a handle per request does not open a session per request. Any thread. */
+  final ManagedSession<C, R> managedSessionOn(RaftNode<Applied<R>> node) {
+    return Objects.requireNonNull(
+        managedSession.updateAndGet(
+            old ->
+                old != null && old.node.equals(node) ? old : new ManagedSession<>(commands, node)));
   }
 
   final Codec<C> commandCodec() {
