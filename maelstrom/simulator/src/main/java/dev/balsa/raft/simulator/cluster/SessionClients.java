@@ -85,6 +85,10 @@ final class SessionClients {
   void callAt(ShardReplica at) {
     if (ttlNanos == 0 || chance.oneIn(60)) {
       maybeChangeLimits(at);
+    } else if (chance.oneIn(12)) {
+      for (int i = chance.below(4); i >= 0 && at.run() != null; i--) {
+        new ManagedCommand().call(at);
+      }
     } else if (chance.oneIn(2)) {
       new Key().call(at);
     } else if (sessions.size() < SESSIONS) {
@@ -100,10 +104,13 @@ final class SessionClients {
     ordered.maybeCallAt(at);
   }
 
-  /** A client that retries not at all, briefly, or for longer than any time to live. */
+  /** None, a short one, or one that is longer than most times to live. */
+  private Duration drawRetryTime() {
+    return Duration.ofMillis(chance.oneIn(4) ? 0 : chance.logUniform(100, 8_000));
+  }
+
   private TypedClient<Long, Long> client(ShardReplica at) {
-    Duration retryTime = Duration.ofMillis(chance.oneIn(4) ? 0 : chance.logUniform(100, 8_000));
-    return Objects.requireNonNull(at.run()).client().withRetryTime(retryTime);
+    return Objects.requireNonNull(at.run()).client().withRetryTime(drawRetryTime());
   }
 
   /** Makes a call after this delay, at any replica that then runs. */
@@ -198,6 +205,27 @@ final class SessionClients {
           isJustified.test(reason) || (reason == Reason.LIMIT_REACHED && mayReachLimits),
           Property.SESSIONS,
           "a call is rejected without cause: " + rejected.getMessage());
+    }
+  }
+
+  /** A command in the session that the member opens and replaces by itself. */
+  private final class ManagedCommand {
+    private final long command = safety.newCommand(this::onApplied);
+    private boolean isApplied;
+
+    private void onApplied() {
+      safety.require(!isApplied, Property.SESSIONS, "execute runs command " + command + " twice");
+      isApplied = true;
+    }
+
+    void call(ShardReplica at) {
+      var handle = Objects.requireNonNull(at.run()).handle().withRetryTime(drawRetryTime());
+      history.write(
+          at,
+          command,
+          " by execute",
+          () -> handle.execute(command),
+          (applied, failure) -> requireJustified(failure, reason -> false));
     }
   }
 

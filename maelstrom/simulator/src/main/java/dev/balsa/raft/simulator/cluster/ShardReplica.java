@@ -11,10 +11,11 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.service.TypedGroup;
+import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.time.SeededRandom;
-import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.trace.TraceEvent;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -41,7 +42,11 @@ final class ShardReplica {
   }
 
   /** One run of the replica, from a start to a stop. */
-  record Run(RaftNode<Applied<Long>> node, ShardState state, TypedClient<Long, Long> client) {}
+  record Run(
+      RaftNode<Applied<Long>> node,
+      ShardState state,
+      TypedClient<Long, Long> client,
+      TypedGroup<Long, Long, ?> handle) {}
 
   final SimulatedMember<?> member;
   private final World<?> world;
@@ -224,7 +229,7 @@ final class ShardReplica {
                 () -> world.isOpen() && world.focus() == Focus.DURABLE,
                 () -> onCheckpoint.accept(this))
             : null;
-    StateMachine<Applied<Long>> machine =
+    TypedMachine<Long, Long> machine =
         durable == null ? new ShardMachine(state, paddingBytes) : durable;
     isSilent = false;
     stored = isDeleted() ? Stored.UNKNOWN : stored;
@@ -236,7 +241,8 @@ final class ShardReplica {
                 ? host.rejoinAsync(group, machine, founders)
                 : host.groupAsync(group, machine, founders),
         node -> {
-          run = new Run(node, state, TypedClient.of(Codec.LONG, node));
+          run =
+              new Run(node, state, TypedClient.of(Codec.LONG, node), TypedGroup.of(node, machine));
           database = durable;
           stored = Stored.LOG;
           world.network().staleReplies().replay(group, member.id());
