@@ -178,7 +178,16 @@ public enum GatedFeature {
   SQL_COMPLETE_HASHES(5),
 
   /** SQL libraries can use transactions and table metadata inside a command. */
-  SQL_TRANSACTIONS(6);
+  SQL_TRANSACTIONS(6),
+
+  /** The log records the feature level for every typed state machine. */
+  LOGGED_LEVEL_FOR_ALL(7),
+
+  /** Sessions keep working when idempotency keys fill the session table or a caller's share. */
+  SESSION_ALLOWANCE(7),
+
+  /** A full session table drops only as many rows of expired keys as it must. */
+  GRADUAL_KEY_REMOVAL(7);
 
   private final int level;
 

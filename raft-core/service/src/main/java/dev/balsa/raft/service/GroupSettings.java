@@ -18,8 +18,8 @@ import org.jspecify.annotations.NullMarked;
  * @param isStrict whether strict mode is on, which the preset asks for. It is never turned off
  * @param schemaSteps the {@linkplain TypedMachine#schemaFingerprints fingerprints} of the schema
  *     that the members have agreed on
- * @param featureLevel the feature level that the log has stated, for a machine that {@linkplain
- *     TypedMachine#usesFeatureLevel uses it}; 0 below level 4. It never falls
+ * @param featureLevel the feature level that the log has stated. It is 0 below level 7, or below
+ *     level 4 for a machine that {@linkplain TypedMachine#usesFeatureLevel uses it}. It never falls
  */
 @NullMarked
 public record GroupSettings(

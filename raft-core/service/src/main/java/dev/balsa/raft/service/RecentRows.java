@@ -148,7 +148,8 @@ final class RecentRows {
 
   /** The commands that are held here must not take the table's heap above its limit. */
   private void maybeFlush() {
-    if (heldBytes > Math.min(MAX_BYTES, table.limits.maxBytes - table.bytes())) {
+    long free = table.limits.maxBytes - table.bytes();
+    if (heldBytes > MAX_BYTES || heldBytes - table.allowanceBytes() > free) {
       flush();
     }
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.model.GatedFeature;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.quorum.Quorum;
 import dev.balsa.raft.service.shape.Shape;
@@ -85,8 +86,7 @@ final class RecordedSettings implements MachineControl.Settings {
     } else {
       set((Operation.Settings) Operation.CODEC.decode(stored));
     }
-    byte[] level = rows.get(LEVEL_ROW);
-    setLevel(level == null ? 0 : ByteBuffer.wrap(level).getInt());
+    setLevel(rows.featureLevel());
   }
 
   void apply(Operation.Level entry, SessionRows rows) {
@@ -101,7 +101,8 @@ final class RecordedSettings implements MachineControl.Settings {
 
   @Override
   public boolean lacksFeatureLevel(int level) {
-    return current.featureLevel() < level && usesLevel.getAsBoolean();
+    return current.featureLevel() < level
+        && (GatedFeature.LOGGED_LEVEL_FOR_ALL.isOn(level) || usesLevel.getAsBoolean());
   }
 
   @Override

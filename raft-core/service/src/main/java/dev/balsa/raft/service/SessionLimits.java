@@ -48,6 +48,9 @@ public final class SessionLimits {
    * A copy with this bound on all sessions, idempotency keys and cached results; at least 1, by
    * default 64 MiB. Each counts with its stored size plus 80 bytes of heap overhead. The size of a
    * result is known only after its command ran, so the table can exceed the bound by one row.
+   *
+   * <p>From feature level 7, keys that fill the table stop only new keys: sessions and their
+   * results may then take another 16 MiB, or this many bytes if that is less.
    */
   public SessionLimits withMaxBytes(long bytes) {
     return new SessionLimits(maxSessions, bytes, maxUnacknowledged, timeToLiveMillis);

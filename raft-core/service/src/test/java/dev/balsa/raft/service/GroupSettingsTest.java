@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.service.Deployment.Release;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -15,13 +16,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 class GroupSettingsTest {
   private static final Release PLAIN = Release.of(String.class);
   private static final Release STRICT = PLAIN.strict(7L);
-  private static final GroupSettings RECORDED = new GroupSettings(true, true, List.of(7L));
+  private static final int NEWEST = RaftHost.supportedFeatureLevel();
+  private static final GroupSettings LEVEL_ONLY =
+      new GroupSettings(false, false, List.of(), NEWEST);
+  private static final GroupSettings RECORDED = new GroupSettings(true, true, List.of(7L), NEWEST);
 
   @Test
-  void aGroupWithNothingToStateLogsNothing() {
+  void aGroupWithNothingToStateLogsOnlyItsLevel() {
     Deployment group = Deployment.of(PLAIN);
     assertThat(group.propose(1, "a")).isEqualTo("false []");
-    assertThat(group.onEach(GroupSettings::of)).containsOnly(GroupSettings.NONE);
+    assertThat(group.onEach(GroupSettings::of)).containsOnly(LEVEL_ONLY);
   }
 
   @Test
@@ -102,7 +106,8 @@ class GroupSettingsTest {
     assertThat(group.onEach(GroupSettings::of)).containsOnly(GroupSettings.NONE);
     group.await(group.nodes.get(group.leader()).raiseFeatureLevelTo(3));
     group.run(300);
-    assertThat(group.onEach(GroupSettings::of)).containsOnly(RECORDED);
+    assertThat(group.onEach(GroupSettings::of))
+        .containsOnly(new GroupSettings(true, true, List.of(7L)));
   }
 
   @ParameterizedTest
@@ -206,7 +211,7 @@ class GroupSettingsTest {
     IDS.forEach(id -> group.start(id, STRICT));
     group.demoteFollowers();
     group.run(5_000);
-    assertThat(group.onEach(GroupSettings::of)).containsOnly(GroupSettings.NONE);
+    assertThat(group.onEach(GroupSettings::of)).containsOnly(LEVEL_ONLY);
 
     group.network.intercept((message, delivery) -> delivery.run());
     group.run(70_000);

@@ -60,6 +60,17 @@ class RecordedLevelTest {
   }
 
   @Test
+  void aMachineThatDoesNotAskForTheLevelGetsItFromLevelSeven() {
+    group.usesLevel = false;
+    upgradeFromLevelThree();
+    for (int level : new int[] {6, 7}) {
+      group.await(group.nodes.get(group.leader()).raiseFeatureLevelTo(level));
+      group.propose(1, "at " + level);
+    }
+    assertLevelsOfCommands(0, 0, 7);
+  }
+
+  @Test
   void anIdleGroupLogsTheLevelOnceAndItsSnapshotsKeepIt() {
     upgradeFromLevelThree();
     group.await(group.nodes.get(group.leader()).raiseFeatureLevel());

@@ -44,7 +44,8 @@ public final class FoundingLevel implements GroupPart {
           "recorded group settings and strict mode, rejected commands, record shapes, state checks, skipping an entry",
           "migrations, corrected SQL values and rejections, restoring a deleted or live shard",
           "ordered sessions, state checks of a derived state, warnings of edited migrations, further refusals of migrations, RETURNING in update, tables named like shadow tables",
-          "transactions of SQL libraries inside a command");
+          "transactions of SQL libraries inside a command",
+          "sessions that keep working when idempotency keys fill the session table");
 
   private final HostContext context;
   private final PeerDirectory peers;
