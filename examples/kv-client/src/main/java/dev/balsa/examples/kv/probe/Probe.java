@@ -129,16 +129,19 @@ public final class Probe {
    */
   public static String tryRead(ManagedChannel channel) {
     try {
-      KVGrpc.newBlockingStub(channel)
-          .withDeadlineAfter(ATTEMPT.toMillis(), TimeUnit.MILLISECONDS)
-          .range(RangeRequest.newBuilder().setKey(HEALTH_KEY).build());
       // A new or repaired member serves before it votes, but cannot yet make up for a stopped one.
       boolean isLearner =
           MaintenanceGrpc.newBlockingStub(channel)
               .withDeadlineAfter(ATTEMPT.toMillis(), TimeUnit.MILLISECONDS)
               .status(StatusRequest.getDefaultInstance())
               .getIsLearner();
-      return isLearner ? "it is still a learner" : null;
+      if (isLearner) {
+        return "it is still a learner";
+      }
+      KVGrpc.newBlockingStub(channel)
+          .withDeadlineAfter(ATTEMPT.toMillis(), TimeUnit.MILLISECONDS)
+          .range(RangeRequest.newBuilder().setKey(HEALTH_KEY).build());
+      return null;
     } catch (StatusRuntimeException e) {
       // A refused connection backs off for seconds; the member may be there the next moment.
       channel.resetConnectBackoff();
