@@ -267,6 +267,13 @@ final class Control implements MachineControl {
   }
 
   @Override
+  public boolean differsFromInitialState() {
+    // With its keys and sessions, it would take replayed commands for duplicates.
+    return machine instanceof TypedStateMachine<?, ?, ?> onHeap
+        && (!machine.table.rows.isEmpty() || onHeap.hasLeftInitialState());
+  }
+
+  @Override
   public int openSessions() {
     return publishedSessions;
   }

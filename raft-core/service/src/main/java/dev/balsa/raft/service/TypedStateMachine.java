@@ -159,6 +159,21 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
     return DerivedCodecs.isDerivedOrBuiltIn(states);
   }
 
+  /** False if that is unknown. */
+  final boolean hasLeftInitialState() {
+    try {
+      S first = initial.decode();
+      return first != null && hashOf(first) != hashOf(state());
+    } catch (IOException | RuntimeException e) {
+      LOG.debug("cannot compare the state with the initial one", e);
+      return false;
+    }
+  }
+
+  private long hashOf(S state) throws IOException {
+    return StateHasher.hash(out -> states.write(state, out), bytes -> {});
+  }
+
   private @Nullable Snapshot derivedState() {
     return hasDerivedState() ? stateView() : null;
   }

@@ -222,6 +222,7 @@ final class MachineStart<R> {
       health.stateFence().discard(new StateFence.Reason(false, "the snapshot was set aside"));
     }
     if (isDiscarded()) {
+      checkReuse(/* mayReplay= */ false);
       // No read may find its index reached.
       applier.resumeAt(-1);
       return snapshot.index();
@@ -232,11 +233,15 @@ final class MachineStart<R> {
       String problem =
           SnapshotCheck.problemOf(context.storage.snapshots(), health.id(), snapshot, true);
       if (problem != null) {
+        checkReuse(/* mayReplay= */ true);
         recoverWithoutSnapshot(log, stored, problem);
         return snapshot.index();
       }
     }
     if (opened == null) {
+      boolean foundsAlone =
+          log.lastIndex() == 0 && log.snapshot().membership().members().size() == 1;
+      checkReuse(snapshot.index() == 0 && !foundsAlone);
       applier.restoreFrom(snapshot);
       return snapshot.index();
     }
@@ -255,6 +260,13 @@ final class MachineStart<R> {
     applier.resumeAt(applied);
     opened.replacer().freeReceivedUpTo(applied);
     return applied;
+  }
+
+  /** A database reports its own index, so it applies nothing twice. */
+  private void checkReuse(boolean mayReplay) {
+    if (durable == null) {
+      MachineReuse.check(health.id(), machine, mayReplay);
+    }
   }
 
   private boolean isDiscarded() {

@@ -65,15 +65,24 @@ public final class InitialState<S> {
     }
   }
 
+  /** A copy of the initial state; null if it was not kept. */
+  public @Nullable S decode() throws IOException {
+    return encoded == null ? null : decode(encoded);
+  }
+
+  private S decode(byte[] bytes) throws IOException {
+    DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
+    return SnapshotMode.read(() -> states.read(in));
+  }
+
   /** Passes the initial state to {@code restore} if a snapshot of this size is large. */
   public void maybeRestore(long snapshotBytes, Consumer<S> restore) {
     byte[] bytes = encoded;
     if (bytes == null || snapshotBytes < Runtime.getRuntime().maxMemory() / HEAP_FRACTION) {
       return;
     }
-    DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
     try {
-      restore.accept(SnapshotMode.read(() -> states.read(in)));
+      restore.accept(decode(bytes));
     } catch (IOException | RuntimeException e) {
       LOG.debug("the old state stays on the heap while a snapshot is read", e);
     }
