@@ -2,25 +2,40 @@
 package dev.balsa.admin;
 
 import static dev.balsa.raft.waiting.Waits.awaitAsserted;
+import static dev.balsa.remote.TestMetrics.metric;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.netty.tls.Certificates;
 import dev.balsa.remote.Authorizer;
-import dev.balsa.remote.RemoteFixture;
 import dev.balsa.remote.RemoteServer;
 import dev.balsa.remote.TestCa;
+import dev.balsa.remote.TestCluster;
 import java.io.BufferedReader;
 import java.io.PrintWriter;
 import java.io.StringReader;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
-class UnusableCertificateTest extends RemoteFixture {
+@Timeout(300)
+class UnusableCertificateTest {
+  @TempDir private Path directory;
+  private final TestCluster cluster = new TestCluster();
   private RemoteServer server;
   private String[] status;
+
+  @AfterEach
+  void stop() {
+    if (server != null) {
+      server.close();
+    }
+    cluster.close();
+  }
 
   @Test
   void statusAndTheGaugeReportAPortThatClientsReject() throws Exception {
@@ -30,11 +45,11 @@ class UnusableCertificateTest extends RemoteFixture {
     Path ops = clients.pem("CN=ops");
     Certificates tls = Certificates.of(own, own, clients.file);
     server =
-        closing(
-            RemoteServer.forAdministration(single(each -> each).node)
-                .tls(tls.keyManager(), tls.trustManager())
-                .authorizer(Authorizer.ALLOW_ALL)
-                .start());
+        RemoteServer.forAdministration(
+                cluster.start(directory, 1, false, each -> each).host(1).node)
+            .tls(tls.keyManager(), tls.trustManager())
+            .authorizer(Authorizer.ALLOW_ALL)
+            .start();
     status =
         new String[] {
           "status",

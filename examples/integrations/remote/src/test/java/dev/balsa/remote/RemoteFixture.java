@@ -4,9 +4,6 @@ package dev.balsa.remote;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.balsa.raft.node.HostMetrics;
-import dev.balsa.raft.node.Metric;
-import dev.balsa.raft.node.MetricVisitor;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.remote.proto.Request;
@@ -19,10 +16,7 @@ import io.grpc.Status;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.concurrent.Future;
-import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Timeout;
@@ -104,27 +98,8 @@ public abstract class RemoteFixture {
         .isEqualTo(outcome);
   }
 
-  /** A counter or gauge of the port, or the count of a histogram. */
   protected static long metric(RemoteServer server, String name) {
-    Map<String, Long> values = new HashMap<>();
-    server.visitMetrics(
-        new MetricVisitor() {
-          @Override
-          public void counter(Metric metric, LongSupplier value) {
-            values.put(metric.name(), value.getAsLong());
-          }
-
-          @Override
-          public void gauge(Metric metric, LongSupplier value) {
-            counter(metric, value);
-          }
-
-          @Override
-          public void histogram(Metric metric, HostMetrics.Histogram histogram) {
-            counter(metric, histogram::count);
-          }
-        });
-    return values.get("remote_" + name);
+    return TestMetrics.metric(server, name);
   }
 
   @AfterEach
