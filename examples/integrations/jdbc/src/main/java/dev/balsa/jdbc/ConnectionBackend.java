@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import static dev.balsa.raft.model.GatedFeature.SQL_POOL_FAILURES_HALT;
 import static dev.balsa.raft.model.GatedFeature.SQL_TRANSACTIONS;
 
 import dev.balsa.jdbc.connection.Backend;
@@ -20,8 +21,10 @@ import java.sql.Statement;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.Callable;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -41,11 +44,18 @@ final class ConnectionBackend implements Backend {
   private static final Logger LOG = LoggerFactory.getLogger(JdbcMachine.class);
   private static final int MAX_CAUSES = 32;
   private static final Object[] NO_PARAMETERS = {};
+  private static final String OUTSIDE_CALL =
+      "the command has failed because Balsa's connection was used outside it, as by a connection pool's own thread, which other members may not repeat; give the library replicatedDataSource() without a pool";
 
   private final SqlDatabase database;
   private final BooleanSupplier isInCall;
   private final Supplier<Statements> statements;
   private final Set<String> warnings = new HashSet<>();
+
+  /** A pool keeps the failure of its own thread, and later throws it into a command. */
+  private final Set<Throwable> failuresOutsideCalls =
+      Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+
   private boolean isUsedByCommand;
   private boolean hasCheckedZone;
   private boolean allowsJdbcDates;
@@ -68,6 +78,7 @@ final class ConnectionBackend implements Backend {
     } catch (Exception e) {
       Throwable cause = e;
       for (int depth = 0; cause != null && depth < MAX_CAUSES; depth++) {
+        requireNoOutsideFailure(cause);
         if (isUsedByCommand && cause instanceof RejectedException rejection) {
           throw rejection;
         }
@@ -80,6 +91,24 @@ final class ConnectionBackend implements Backend {
         cause = cause.getCause();
       }
       throw e;
+    }
+  }
+
+  /** When a pool opens connections depends on the member, so that must not decide a result. */
+  private void requireNoOutsideFailure(Throwable cause) throws SQLException {
+    if (!failuresOutsideCalls.contains(cause)) {
+      return;
+    }
+    if (SQL_POOL_FAILURES_HALT.isOn(statements.get().featureLevel())) {
+      throw new SQLException(OUTSIDE_CALL + ". The failure was: " + cause.getMessage());
+    }
+    warnOnce(OUTSIDE_CALL);
+  }
+
+  @Override
+  public void onUnsupported(SQLException failure) {
+    if (!isInCall()) {
+      failuresOutsideCalls.add(failure);
     }
   }
 

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import javax.sql.DataSource;
@@ -211,6 +212,32 @@ class KeptSessionTest {
             "h2", directory, 6, JdbcClient::create, "CREATE TABLE t (id INT DEFAULT 7)")) {
       assertThat(group.run(jdbc -> jdbc.sql("INSERT INTO t () VALUES()").update())).isEqualTo("1");
       assertThat(group.rows("SELECT id FROM t")).containsExactly("7");
+    }
+  }
+
+  private static Object borrowFromPool(Replica machine) throws Exception {
+    var opened =
+        new FutureTask<>(
+            () -> {
+              Connection connection = machine.replicatedDataSource().getConnection();
+              connection.setAutoCommit(true);
+              return connection;
+            });
+    new Thread(opened).start();
+    return opened.get();
+  }
+
+  @Test
+  void aFailureOnAPoolsThreadIsNoRejectionFromLevelSeven() throws IOException {
+    try (var replica = new Replica(SqlDatabase.h2(), new Replica.Log(), directory, true).start()) {
+      replica.batch(replica.settings(true), Replica.Log.level(6));
+      assertThat(replica.run(KeptSessionTest::borrowFromPool)).startsWith("DECLINED: refused-sql");
+      replica.batch(Replica.Log.level(7));
+      assertThat(replica.run(machine -> machine.replicatedConnection().prepareCall("CALL 1")))
+          .as("on the command's thread")
+          .startsWith("DECLINED: refused-sql");
+      assertThatThrownBy(() -> replica.run(KeptSessionTest::borrowFromPool))
+          .hasMessageContainingAll("cannot apply", "without a pool", "setAutoCommit");
     }
   }
 }

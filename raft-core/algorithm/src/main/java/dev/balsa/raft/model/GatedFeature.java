@@ -187,7 +187,10 @@ public enum GatedFeature {
   SESSION_ALLOWANCE(7),
 
   /** A full session table drops only as many rows of expired keys as it must. */
-  GRADUAL_KEY_REMOVAL(7);
+  GRADUAL_KEY_REMOVAL(7),
+
+  /** A JDBC call that was refused on a pool's own thread halts the member, and rejects nothing. */
+  SQL_POOL_FAILURES_HALT(7);
 
   private final int level;
 

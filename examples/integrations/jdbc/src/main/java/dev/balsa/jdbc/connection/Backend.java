@@ -72,4 +72,7 @@ public interface Backend {
 
   /** Halts this member if {@code apply} returns a result. Outside a command, it halts at once. */
   void haltUnlessRejected(String reason) throws SQLException;
+
+  /** A JDBC method is about to throw this because it is not supported. Called on any thread. */
+  void onUnsupported(SQLException failure);
 }

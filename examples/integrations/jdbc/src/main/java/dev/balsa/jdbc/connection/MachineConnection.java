@@ -24,7 +24,7 @@ public final class MachineConnection {
   private final Backend backend;
   private final Transaction transaction;
   private final AtomicBoolean hasProxyAsked;
-  private final Connection connection = Proxies.of(Connection.class, this::onConnection);
+  private final Connection connection;
 
   /** Does not call the backend yet. */
   public MachineConnection(Backend backend) {
@@ -35,6 +35,7 @@ public final class MachineConnection {
     this.hasProxyAsked = hasProxyAsked;
     this.backend = backend;
     this.transaction = new Transaction(backend, isShared, hasProxyAsked);
+    this.connection = Proxies.of(backend, Connection.class, this::onConnection);
   }
 
   /** Always the same object. */
@@ -48,6 +49,7 @@ public final class MachineConnection {
    */
   public DataSource newDataSource() {
     return Proxies.of(
+        backend,
         DataSource.class,
         (method, arguments) ->
             switch (method.getName()) {
@@ -102,10 +104,11 @@ public final class MachineConnection {
       case "getNetworkTimeout" -> 0;
       case "getHoldability" -> ResultSet.CLOSE_CURSORS_AT_COMMIT;
       case "getTransactionIsolation" -> Connection.TRANSACTION_SERIALIZABLE;
-      case "createBlob" -> SetterValues.newLargeObject(Blob.class);
-      case "createClob" -> SetterValues.newLargeObject(Clob.class);
+      case "createBlob" -> SetterValues.newLargeObject(backend, Blob.class);
+      case "createClob" -> SetterValues.newLargeObject(backend, Clob.class);
       case "nativeSQL" -> arguments[0];
-      case "getMetaData" -> Proxies.of(DatabaseMetaData.class, (asked, unused) -> metadata(asked));
+      case "getMetaData" ->
+          Proxies.of(backend, DatabaseMetaData.class, (asked, unused) -> metadata(asked));
       default -> throw Proxies.unsupported(method);
     };
   }

@@ -33,7 +33,8 @@ final class MachineResultSet {
   }
 
   static ResultSet of(Backend backend, Statement statement, Rows rows) throws SQLException {
-    return Proxies.of(ResultSet.class, new MachineResultSet(backend, statement, rows)::onCall);
+    return Proxies.of(
+        backend, ResultSet.class, new MachineResultSet(backend, statement, rows)::onCall);
   }
 
   private @Nullable Object onCall(Method method, Object[] arguments) throws SQLException {
@@ -56,7 +57,7 @@ final class MachineResultSet {
       }
       case "wasNull" -> wasNull;
       case "findColumn" -> indexOf(arguments[0]) + 1;
-      case "getMetaData" -> Proxies.of(ResultSetMetaData.class, this::metadata);
+      case "getMetaData" -> Proxies.of(backend, ResultSetMetaData.class, this::metadata);
       case "getStatement" -> statement;
       case "getRow" -> isOnRow() ? position : 0;
       case "isBeforeFirst" -> rows.size() > 0 && position == 0;

@@ -58,7 +58,7 @@ final class MachineStatement {
   }
 
   Statement as(Class<? extends Statement> type) {
-    proxy = Proxies.of(type, this::onCall);
+    proxy = Proxies.of(backend, type, this::onCall);
     return proxy;
   }
 

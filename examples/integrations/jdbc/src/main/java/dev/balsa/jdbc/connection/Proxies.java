@@ -22,24 +22,40 @@ final class Proxies {
 
   private Proxies() {}
 
-  /** No proxy can be unwrapped, because the driver's objects run statements unchecked. */
-  @SuppressWarnings("ReferenceEquality") // a proxy equals only itself
-  static <T> T of(Class<T> type, Handler handler) {
+  static <T> T of(Backend backend, Class<T> type, Handler handler) {
     return type.cast(
         Proxy.newProxyInstance(
             Proxies.class.getClassLoader(),
             new Class<?>[] {type},
-            (proxy, method, arguments) ->
-                switch (method.getName()) {
-                  case "equals" -> proxy == arguments[0];
-                  case "hashCode" -> System.identityHashCode(proxy);
-                  case "toString" -> "Balsa's " + type.getSimpleName();
-                  case "isWrapperFor" -> false;
-                  case "unwrap" -> throw unsupported(method);
-                  case "getWarnings", "clearWarnings" -> null;
-                  default ->
-                      handler.call(method, Objects.requireNonNullElse(arguments, NO_ARGUMENTS));
-                }));
+            (proxy, method, arguments) -> {
+              try {
+                return call(
+                    proxy,
+                    type,
+                    handler,
+                    method,
+                    Objects.requireNonNullElse(arguments, NO_ARGUMENTS));
+              } catch (SQLFeatureNotSupportedException e) {
+                backend.onUnsupported(e);
+                throw e;
+              }
+            }));
+  }
+
+  /** No proxy can be unwrapped, because the driver's objects run statements unchecked. */
+  @SuppressWarnings("ReferenceEquality") // a proxy equals only itself
+  private static @Nullable Object call(
+      Object proxy, Class<?> type, Handler handler, Method method, Object[] arguments)
+      throws SQLException {
+    return switch (method.getName()) {
+      case "equals" -> proxy == arguments[0];
+      case "hashCode" -> System.identityHashCode(proxy);
+      case "toString" -> "Balsa's " + type.getSimpleName();
+      case "isWrapperFor" -> false;
+      case "unwrap" -> throw unsupported(method);
+      case "getWarnings", "clearWarnings" -> null;
+      default -> handler.call(method, arguments);
+    };
   }
 
   /** Libraries probe for features, so this rejects the command only if apply fails with it. */

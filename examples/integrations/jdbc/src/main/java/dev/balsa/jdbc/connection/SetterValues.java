@@ -75,10 +75,11 @@ final class SetterValues {
   }
 
   /** A Blob or Clob that takes its whole content in one call, as jOOQ fills one on H2. */
-  static <T> T newLargeObject(Class<T> type) {
+  static <T> T newLargeObject(Backend backend, Class<T> type) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     StringBuilder text = new StringBuilder();
     return Proxies.of(
+        backend,
         type,
         (method, arguments) -> {
           boolean isFirstWrite =
