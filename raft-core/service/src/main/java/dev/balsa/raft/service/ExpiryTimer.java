@@ -113,7 +113,7 @@ final class ExpiryTimer {
       // Without a leader, short ticks would fail in a busy loop. They resume with the next result.
       long due = hasFailed ? interval.end() : Math.min(interval.end(), wanted);
       planned = hasFailed ? null : clock;
-      started = node.after(Duration.ofMillis(due - interval.reached(node)));
+      started = node.afterInternal(Duration.ofMillis(due - interval.reached(node)));
       replaced = delay;
       delay = started;
     }
@@ -149,7 +149,7 @@ final class ExpiryTimer {
       return;
     }
     var unused =
-        node.after(Duration.ofMillis(awaited.millis))
+        node.afterInternal(Duration.ofMillis(awaited.millis))
             .whenComplete(
                 (none, failure) -> {
                   if (failure == null) {

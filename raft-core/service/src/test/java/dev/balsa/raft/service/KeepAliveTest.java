@@ -111,7 +111,7 @@ class KeepAliveTest {
   }
 
   @Test
-  void renewalsGoOnWhileNoOtherDelayFits() {
+  void renewalsAndExpiryGoOnWhileNoOtherDelayFits() {
     Duration day = Duration.ofDays(1);
     for (var node : group.nodes.values()) {
       for (int i = 0; i < 32; i++) {
@@ -123,9 +123,9 @@ class KeepAliveTest {
     }
     var plain = group.await(client.openSession()).keepAlive();
     var ordered = group.await(client.openOrderedSession()).keepAlive();
-    long before = group.lastCommit();
+    var idle = group.await(client.openSession());
     group.run(TIME_TO_LIVE.multipliedBy(2));
-    assertThat(group.lastCommit()).isGreaterThan(before);
+    group.assertRejected(idle.propose(1L), Reason.SESSION_EXPIRED, "idle");
     group.await(plain.propose(1L));
     assertThat(group.await(ordered.propose(1L)).value()).isEqualTo(2);
   }
