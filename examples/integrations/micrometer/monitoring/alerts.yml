@@ -302,6 +302,14 @@ groups:
           description: "Give the log a faster disk, or one of its own."
           runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#slow-hosts"
 
+      - alert: BalsaSessionTableFilling
+        expr: balsa_groups_session_table_filling > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: {{ $value }} group(s) use three quarters of their session table, or of a caller's share"
+          description: "Find the group with balsa-admin sessions, and raise its limit before calls are refused."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#session-table"
+
       - alert: BalsaSessionTableFull
         expr: balsa_groups_session_table_full > 0
         for: 1m

@@ -53,8 +53,8 @@ public enum ProblemKind {
   REPLICAS_DIFFER("%2$s: the state differs on %1$s", "Answers depend on the replica."),
   /** A state machine is far behind its log, or blocked. */
   APPLY_STALLED("%2$s: the state machine is behind on %1$s", "Requests there time out."),
-  /** A group refuses new sessions and keys. */
-  SESSION_TABLE_FULL("%2$s: the session table is full", "New sessions and keys are refused."),
+  /** A group refuses new sessions or keys, of all callers or of one. */
+  SESSION_TABLE_FULL("%2$s: the session table is full", "New sessions or keys are refused."),
   /** A shard has refused a raise of the application version. */
   MIGRATION_REFUSED("%2$s: a migration was refused", "The shard stays at its old version."),
   /** A host runs, but has not been added. */

@@ -11,7 +11,6 @@ import dev.balsa.raft.node.HaltedEntry;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RepairStatus;
-import dev.balsa.raft.spi.MachineControl;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -26,7 +25,8 @@ import org.jspecify.annotations.NullMarked;
  * @param isIntact whether its log and vote count in the group, as far as it knows
  * @param haltedAt 0 unless it is halted
  * @param unheard the peers that a leader has not heard for an election timeout
- * @param findings details by the name of a {@link ProblemKind}
+ * @param findings details by the name of a {@link ProblemKind}, and the limits that {@link
+ *     SessionTableRules} advises
  */
 @NullMarked
 record ReplicaReport(
@@ -132,10 +132,7 @@ record ReplicaReport(
           ProblemKind.REPLICAS_DIFFER,
           node.oddMembers().contains(self) || node.undecidedMembers().contains(self),
           "");
-      found.add(
-          ProblemKind.SESSION_TABLE_FULL,
-          node.machineControl().filter(MachineControl::isSessionTableFull).isPresent(),
-          "");
+      found.byName.putAll(SessionTableRules.findingsOf(node));
       found.add(ProblemKind.NOT_ADMITTED, !isShard && !status.membership().contains(self), "");
       found.add(ProblemKind.NO_LEADER, status.leader() == 0, "");
     }

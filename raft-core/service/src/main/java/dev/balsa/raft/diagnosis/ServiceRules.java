@@ -148,7 +148,7 @@ final class ServiceRules {
     replicas.findRepairs();
     replicas.findDifference();
     placement.findStrangers();
-    group.report(ProblemKind.SESSION_TABLE_FULL, Action.SET_SESSION_LIMITS);
+    SessionTableRules.findFullTable(group);
     new OutageRules(this, group)
         .findOutageOrElection(List.copyOf(found.subList(first, found.size())));
     if (group.hasLeader()) {

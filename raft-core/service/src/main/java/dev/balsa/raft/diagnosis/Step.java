@@ -14,7 +14,7 @@ import org.jspecify.annotations.NullMarked;
  * @param action what to do
  * @param groups the groups to do it for, the catalog first; may be empty if the service has one
  * @param hosts the hosts that the action names
- * @param number the index to skip, or the version to raise to; otherwise 0
+ * @param number the index to skip, or the version or limit to raise to; otherwise 0
  * @param loss what the step destroys; empty if it loses nothing
  */
 @NullMarked
@@ -69,7 +69,10 @@ public record Step(Action action, List<Long> groups, List<Long> hosts, long numb
     ADD_LEARNER("add %s PEER_ADDRESS --client-address REMOTE_ADDRESS --group %s --promote"),
     PROMOTE("promote %s --group %s"),
     SET_SESSION_LIMITS("set-session-limits --group %2$s --max-sessions COUNT --max-bytes BYTES"),
-    RAISE_VERSION("raise-version %3$s");
+    RAISE_VERSION("raise-version %3$s"),
+    RAISE_MAX_SESSIONS("set-session-limits --group %2$s --max-sessions %3$s"),
+    /** Its number is in MiB. */
+    RAISE_MAX_BYTES("set-session-limits --group %2$s --max-bytes %3$sMiB");
 
     private final String format;
 

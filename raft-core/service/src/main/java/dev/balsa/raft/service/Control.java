@@ -295,9 +295,17 @@ final class Control implements MachineControl {
   }
 
   @Override
-  public boolean isSessionTableFull() {
+  public int sessionTablePercent() {
     SessionLimits limits = publishedLimits;
-    return publishedSessions >= limits.maxSessions || publishedLiveBytes >= limits.maxBytes;
+    double ofBytes = (double) publishedLiveBytes / limits.maxBytes;
+    double ofSessions = (double) publishedSessions / limits.maxSessions;
+    double ofShare = fullestSessionShare().map(Share::usedRatio).orElse(0.0);
+    return (int) (100 * Math.max(ofShare, Math.max(ofBytes, ofSessions)));
+  }
+
+  @Override
+  public boolean isSessionTableFull() {
+    return sessionTablePercent() >= 100;
   }
 
   @Override

@@ -157,7 +157,9 @@ class SessionOwnerTest {
     var gauges = group.nodes.get(group.leader()).metrics();
     assertThat(gauge(gauges, "sessions_open")).isEqualTo(level == 3 ? 0 : 1);
     assertThat(gauge(gauges, "session_table_bytes")).isEqualTo(level == 3 ? 235 : 349);
-    assertThat(gauge(gauges, "groups_session_table_full")).isZero();
+    assertThat(gauge(gauges, "groups_session_table_full"))
+        .as("a full share")
+        .isEqualTo(level == 3 ? 1 : 0);
     group.await(client.changeLimits(SMALL.withMaxBytes(100)));
     assertThat(gauge(gauges, "groups_session_table_full")).isOne();
     group.await(client.changeLimits(SMALL));
@@ -169,7 +171,7 @@ class SessionOwnerTest {
     }
   }
 
-  private static long gauge(HostMetrics metrics, String name) {
+  static long gauge(HostMetrics metrics, String name) {
     Map<String, Long> values = new HashMap<>();
     metrics.visit(
         new MetricVisitor() {

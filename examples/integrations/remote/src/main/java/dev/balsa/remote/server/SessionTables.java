@@ -32,6 +32,7 @@ final class SessionTables {
     return SessionTableReport.newBuilder()
         .setSessions(control.openSessions())
         .setBytes(control.sessionBytes())
+        .setUsedPercent(control.sessionTablePercent())
         .setLimits(
             SessionTableLimits.newBuilder()
                 .setMaxSessions(limits.maxSessions())

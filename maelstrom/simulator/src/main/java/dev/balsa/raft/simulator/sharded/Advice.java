@@ -202,7 +202,7 @@ final class Advice {
       case ADD ->
           operator.count(
               ShardEvent.ADD_HOST, host, shards -> shards.addHost(host, Cluster.addressOf(host)));
-      case SET_SESSION_LIMITS ->
+      case SET_SESSION_LIMITS, RAISE_MAX_SESSIONS ->
           operator.call(
               step.text(), shards -> shards.client(group).changeLimits(SessionLimits.DEFAULT));
       case RAISE_VERSION ->

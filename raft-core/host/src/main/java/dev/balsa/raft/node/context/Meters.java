@@ -251,7 +251,13 @@ public final class Meters {
   @Help(unit = "bytes", text = "Sessions, idempotency keys and stored results of all typed groups")
   public final Gauge sessionTableBytes = new Gauge();
 
-  @Help(unit = "groups", text = "Groups whose session table is at maxSessions or maxBytes")
+  @Help(unit = "bytes", text = "Session tables of all typed groups, without the expired keys")
+  public final Gauge sessionTableLiveBytes = new Gauge();
+
+  @Help(unit = "groups", text = "Groups whose session table, or a share of it, is 75 % full")
+  public final Gauge groupsSessionTableFilling = new Gauge();
+
+  @Help(unit = "groups", text = "Groups whose session table, or a share of it, is at a limit")
   public final Gauge groupsSessionTableFull = new Gauge();
 
   /** What a {@code MetricVisitor} gets for a field. Without it, both come from the name. */

@@ -19,6 +19,8 @@ import org.jspecify.annotations.NullMarked;
 /** Connects a host's gauges to what they measure. They cost nothing until they are read. */
 @NullMarked
 final class HostGauges {
+  private static final int FILLING_PERCENT = 75;
+
   private HostGauges() {}
 
   static void connect(HostContext context, GroupTable<GroupLoop<?>> groups) {
@@ -70,6 +72,9 @@ final class HostGauges {
     meters.requestBytesPending.readFrom(context.gate::bytes);
     meters.sessionsOpen.readFrom(typed(groups, MachineControl::openSessions));
     meters.sessionTableBytes.readFrom(typed(groups, MachineControl::sessionBytes));
+    meters.sessionTableLiveBytes.readFrom(typed(groups, MachineControl::liveSessionBytes));
+    meters.groupsSessionTableFilling.readFrom(
+        typed(groups, control -> control.sessionTablePercent() >= FILLING_PERCENT ? 1 : 0));
     meters.groupsSessionTableFull.readFrom(
         typed(groups, control -> control.isSessionTableFull() ? 1 : 0));
   }
