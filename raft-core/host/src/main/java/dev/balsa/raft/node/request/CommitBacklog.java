@@ -38,9 +38,12 @@ final class CommitBacklog {
   /** The longest wait that is admitted during overload. */
   private static final double TARGET_WAIT = 0.2;
 
+  /** The same by the last measured rate, while the waiting commands are too young to show one. */
+  private static final double MAX_WAIT_AT_LAST_RATE = 0.5;
+
   /**
-   * Nothing is refused while the oldest command is younger. A longer time without a commit is a
-   * pause.
+   * Overload does not begin while the oldest command is younger. A longer time without a commit is
+   * a pause.
    */
   private static final double SHORT_WAIT = 0.1;
 
@@ -57,6 +60,9 @@ final class CommitBacklog {
   private long lastCommitAt;
   private long lastPauseStart;
   private long lastPauseEnd;
+
+  /** The rate of commits while the last committed batch waited. */
+  private double lastBytesPerTick;
 
   /** The recent maximum of the backlog, and when it last rose. */
   private long peakBytes;
@@ -127,6 +133,8 @@ final class CommitBacklog {
       bytes -= batch.bytes;
       committedBytes += batch.bytes;
       shortestLatency = Math.min(shortestLatency, now - batch.sentAt);
+      lastBytesPerTick =
+          (double) (committedBytes - batch.committedBefore) / Math.max(1, now - batch.sentAt);
     }
     if (isPaused(now)) {
       lastPauseStart = lastCommitAt;
@@ -157,7 +165,11 @@ final class CommitBacklog {
     Batch oldest = oldest();
     long age = now - oldest.sentAt;
     double wait = (double) age * bytes / Math.max(1, committedBytes - oldest.committedBefore);
-    if (age <= limit(SHORT_WAIT) || wait <= limit(TARGET_WAIT)) {
+    if (age <= limit(SHORT_WAIT)) {
+      // Otherwise each drained backlog would let in a new burst that cannot commit in time.
+      return now >= overloadedUntil || bytes <= lastBytesPerTick * limit(MAX_WAIT_AT_LAST_RATE);
+    }
+    if (wait <= limit(TARGET_WAIT)) {
       return true;
     }
     // Clients that await their results slow down by themselves, and a stall may end in time.

@@ -48,6 +48,42 @@ class CommitBacklogTest {
     assertThat(refused).isPositive();
   }
 
+  /** The link carries one batch per tick, and clients offer twenty. */
+  private void overload(int ticks) {
+    for (int tick = 0; tick < ticks; tick++) {
+      offer(1, 20);
+      commit(1);
+    }
+  }
+
+  @Test
+  void aBacklogThatDrainsDuringOverloadAdmitsOnlyWhatCommitsInTime() {
+    overload(400);
+    while (committed < appended) {
+      offer(1, 0);
+      commit(1);
+    }
+    long before = committed;
+    for (int tick = 0; tick < 200; tick++) {
+      overload(1);
+      assertThat(appended - committed).as("ticks that the last command waits").isLessThan(50);
+    }
+    assertThat(committed - before).as("ticks in which the link was busy").isEqualTo(200);
+  }
+
+  @Test
+  void refusalsEndAsSoonAsTheLinkIsFastAgain() {
+    overload(400);
+    for (int tick = 0; tick < 100; tick++) {
+      if (tick == 2) {
+        refused = 0;
+      }
+      commit(appended);
+      offer(1, 200);
+    }
+    assertThat(refused).isZero();
+  }
+
   @Test
   void aRouteThatGotLongerDuringAnIdleTimeIsNotTakenForAQueue() {
     offer(1, 1);
