@@ -222,6 +222,14 @@ public final class ProblemDrills {
     advice.effects.put(Action.CONNECT_HOSTS, operator.cutOff(victim));
     restore.run();
     advice.expect(ProblemKind.SUPERSEDED_REPLICA);
+    // Once the old replica is gone, the host must be able to serve the shard again.
+    drills.afterRecovery =
+        () -> {
+          advice.follow(problem -> true);
+          operator.insist(
+              ShardEvent.MOVE, moved, shards -> shards.move(moved, hosts.get(1).id(), victim.id()));
+          operator.write(moved);
+        };
   }
 
   /**

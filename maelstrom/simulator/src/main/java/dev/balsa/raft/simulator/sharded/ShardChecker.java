@@ -191,6 +191,13 @@ final class ShardChecker<S, I, R> {
     return Founding.generationOf(index) < generation && index > forkIndex;
   }
 
+  /** A new replica has none of its host's former history, so all that it applies is checked. */
+  void onStartedEmpty(long host) {
+    if (host == outdatedHost) {
+      outdatedHost = 0;
+    }
+  }
+
   /** Whether the replica may be in a history that the shard has left. */
   private boolean isOutdated(Position at) {
     long own = Founding.generationOf(at.index());

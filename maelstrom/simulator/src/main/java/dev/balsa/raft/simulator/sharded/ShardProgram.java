@@ -109,6 +109,9 @@ final class ShardProgram<C, R, M extends TypedMachine<C, R>> extends Program {
     if (event instanceof TraceEvent.Started started) {
       watch.setFenced(() -> maybeExcuseAsFenced(watch.group()));
       world.deletions(watch.group()).forget(id());
+      if (started.lastIndex() == 0) {
+        world.checker(watch.group()).onStartedEmpty(id());
+      }
       world.checker(watch.group()).onReached(started.snapshot().index());
       world.checker(watch.group()).time.onConfigured(started.membership());
     } else if (event instanceof TraceEvent.Configured now) {
