@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.model.HardState;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.model.Persist;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.Tombstone;
@@ -26,6 +28,7 @@ import dev.balsa.raft.wal.sim.SimulatedCrash;
 import dev.balsa.raft.wal.sim.SimulatedFileSystem;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -176,6 +179,51 @@ class LogReplacementTest {
           .hasMessageNotContaining("empty the directory and add");
       assertThat(fresh.logFiles()).hasSize(1);
     }
+  }
+
+  @Test
+  void aLogThatLostItsRaiseFromLevelZeroKeepsItsFilesAndNamesTheRemedy() throws IOException {
+    disk.remove(fillAndRaise());
+    List<Path> before = logFiles();
+    assertThatThrownBy(() -> repairing(disk).open())
+        .isInstanceOf(WalException.class)
+        .hasMessageContaining("if the level has been raised since, move the directory away");
+    assertThat(logFiles()).isEqualTo(before);
+  }
+
+  @Test
+  void aLogThatKeptItsRaiseFromLevelZeroIsReplaced() throws IOException {
+    Path withRaise = fillAndRaise();
+    disk.remove(segments().get(segments().indexOf(withRaise) + 1));
+    try (LogEngine log = repairing(disk).open()) {
+      assertThat(log.directoryState().isReplacement()).isTrue();
+    }
+  }
+
+  /** Writes several segments. Returns the one in the middle that has the raise to level 1. */
+  private Path fillAndRaise() throws IOException {
+    fill(3, 0, DirectoryState.NEW);
+    Path withRaise = null;
+    try (Wal wal = Wal.open(config(disk))) {
+      byte[] raise =
+          MembershipCodec.encode(wal.recover(1).snapshot().membership().withFeatureLevel(1));
+      for (long index = 2; index < 60; index++) {
+        Entry entry =
+            index == 20
+                ? Entry.of(new EntryId(4, index), EntryType.CONFIGURATION, raise)
+                : Entry.of(new EntryId(4, index), EntryType.NORMAL, new byte[1000]);
+        Persist persist = new Persist(null, List.of(entry), new HardState(4, 2, index), null, true);
+        wal.write(List.of(new GroupWrite(1, persist)));
+        if (index == 20) {
+          withRaise = Collections.max(segments());
+        }
+      }
+    }
+    return withRaise;
+  }
+
+  private List<Path> segments() {
+    return logFiles().stream().filter(file -> file.toString().endsWith(".wal")).sorted().toList();
   }
 
   @Test

@@ -123,6 +123,10 @@ public final class MemberRepair {
     return mustBeEmptied;
   }
 
+  void emptyBeforeNextStart() {
+    mustBeEmptied = true;
+  }
+
   void onStarting() {
     reported = List.of();
     isWithdrawn = false;

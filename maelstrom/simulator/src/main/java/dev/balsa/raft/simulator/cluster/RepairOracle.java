@@ -11,11 +11,14 @@ import dev.balsa.raft.model.IdSet;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipCodec;
+import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.simulator.check.MemberLog;
+import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.check.Quorums;
 import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.Situation;
 import dev.balsa.raft.simulator.disk.DiskContents;
+import dev.balsa.raft.spi.StateLostException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -106,6 +109,25 @@ public record RepairOracle(World<?> world) {
         && named != null
         && named.memberId().incarnation() != 0
         && !membership.voters().equals(IdSet.of(id));
+  }
+
+  /**
+   * Whether the member cannot know that peers could replace it: a fault has destroyed the
+   * configuration that allows it, and no snapshot had that one yet.
+   */
+  boolean hasLostProofOfReplaceability(SimulatedMember<?> member, Exception failure) {
+    MemberLog log = member.observed().acknowledged();
+    if (log == null
+        || !member.disk().isDoubtful()
+        || !(failure.getCause() instanceof StateLostException lost)) {
+      return false;
+    }
+    SnapshotMetadata readable = lost.configurations().get(Observed.GROUP);
+    return readable != null
+        && readable.index() >= log.snapshot().index()
+        && readable.index() < lastConfigurationOf(member).id().index()
+        && (!MEMBER_REPLACEMENT.isOn(readable.membership().featureLevel())
+            || readable.membership().isSoleVoter(member.id()));
   }
 
   /** The last one in the member's log that it has stored as committed. */

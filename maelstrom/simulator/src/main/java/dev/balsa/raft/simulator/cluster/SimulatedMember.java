@@ -178,6 +178,13 @@ public final class SimulatedMember<R> extends Machine {
       exit();
       return;
     }
+    if (repairs()
+        && world.mustRecover()
+        && world.oracle().hasLostProofOfReplaceability(this, cause)) {
+      requireDamage("cannot start", cause);
+      followAdviceToEmpty();
+      return;
+    }
     setStopped(true);
     if (repairs() && world.mustRecover() && !disk().isForgetful()) {
       world.violated(
@@ -190,6 +197,17 @@ public final class SimulatedMember<R> extends Machine {
     world
         .marks()
         .on(cause instanceof LostWritesException ? Situation.END_LOST : Situation.DAMAGE_FOUND);
+  }
+
+  /** It stays down if nothing would restart it, or if it could found the cluster again. */
+  private void followAdviceToEmpty() {
+    world.marks().on(Excuse.CONFIGURATION_LOST);
+    if (isSupervised() && world.oracle().mayBeEmptied(this)) {
+      repair.emptyBeforeNextStart();
+      exit();
+    } else {
+      setStopped(true);
+    }
   }
 
   /** Only a damaged disk ends a member, and whoever runs it is told where. */

@@ -11,6 +11,7 @@ import org.jspecify.annotations.NullMarked;
 public enum Excuse {
   COPY_EMPTIED("an undetectable older copy was emptied before it voted"),
   LEVEL_0_ENTRIES("at feature level 0 no member that may lead has the corrupt entries"),
+  CONFIGURATION_LOST("a member lost the configuration that allows its repair, and stopped"),
   RESTORE_WITHDRAWN("a restart withdrew a restore request that no voter could answer"),
   FOREIGN_STOPPED("the simulator stopped a foreign directory that a restarted peer let in"),
   LYING_DISK_STOPPED("the simulator kept a member down whose disk had lost writes unnoticed"),
