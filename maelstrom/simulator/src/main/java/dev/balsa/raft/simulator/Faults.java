@@ -196,7 +196,7 @@ public final class Faults {
         Mix.NONE
             .with(100, Feature.SHARDS, Feature.REPAIR, Feature.MISTAKES)
             .with(50, Feature.DATABASES, Feature.ALL_FOUNDERS)
-            .with(33, Feature.TIME, Feature.LEASES, Feature.PRESET);
+            .with(33, Feature.TIME, Feature.LEASES, Feature.PRESET, Feature.EARLY_CHECKS);
     Plan plan =
         (chance, horizon) -> {
           Set<Feature> features = mix.draw(chance);

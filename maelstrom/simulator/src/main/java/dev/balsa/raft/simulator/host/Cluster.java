@@ -63,6 +63,7 @@ public abstract class Cluster<M extends Machine> {
   private long crashes;
   private boolean isOpen = true;
 
+  @SuppressWarnings("this-escape") // its parts call the subclass only once the run has begun
   protected Cluster(SeededRandom chance, NodeOptions options, Set<Feature> features) {
     this.chance = chance;
     this.options = options;
@@ -87,15 +88,17 @@ public abstract class Cluster<M extends Machine> {
             id -> member(id).transport());
   }
 
-  /** Adds repair, automatic skips and the preset, if they are among the features. */
+  /** Adds repair, automatic skips, the preset and early checks, if they are among the features. */
   public static NodeOptions.Builder with(Set<Feature> features, NodeOptions.Builder options) {
     options.repair(features.contains(Feature.REPAIR));
     // So few that some seeds reach the limit, and the operator has to skip.
     options.automaticSkipsPerMinute(features.contains(Feature.AUTOMATIC_SKIPS) ? 3 : 0);
     // The preset's own interval would never end within a run.
-    return features.contains(Feature.PRESET)
-        ? options.stateCheckInterval(Duration.ofSeconds(3)).preset()
-        : options;
+    if (features.contains(Feature.PRESET)) {
+      options.stateCheckInterval(Duration.ofSeconds(3)).preset();
+    }
+    return options.earlyStateCheckInterval(
+        Duration.ofSeconds(features.contains(Feature.EARLY_CHECKS) ? 1 : 0));
   }
 
   public static String addressOf(long id) {

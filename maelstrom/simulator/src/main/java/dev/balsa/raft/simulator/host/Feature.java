@@ -16,7 +16,8 @@ public enum Feature {
   MISTAKES,
   ALL_FOUNDERS,
   PRESET,
-  AUTOMATIC_SKIPS;
+  AUTOMATIC_SKIPS,
+  EARLY_CHECKS;
 
   /** Its name in reports. */
   @Override

@@ -443,10 +443,14 @@ public final class ProblemDrills {
     Flawed flawed = (Flawed) machine.delegate();
     ObservedStateMachine.Origin edited = machine.origin();
     flawed.flaws().hasExtraRow = () -> machine.origin().equals(edited);
-    operator.callOn(
-        hosts.get(1),
-        "check",
-        shards -> shards.replica(shard).thenCompose(replica -> replica.node().checkState()));
+    if (world.has(Feature.EARLY_CHECKS)) {
+      operator.write(shard);
+    } else {
+      operator.callOn(
+          hosts.get(1),
+          "check",
+          shards -> shards.replica(shard).thenCompose(replica -> replica.node().checkState()));
+    }
     advice.expect(ProblemKind.REPLICAS_DIFFER);
   }
 

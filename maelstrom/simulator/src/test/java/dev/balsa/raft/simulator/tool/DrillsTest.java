@@ -8,11 +8,13 @@ import dev.balsa.raft.simulator.Profile;
 import dev.balsa.raft.simulator.SeedResult;
 import dev.balsa.raft.simulator.ShardedSimulation;
 import dev.balsa.raft.simulator.coverage.Excuse;
+import dev.balsa.raft.simulator.coverage.Marks;
 import dev.balsa.raft.simulator.nemesis.FaultKind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -58,6 +60,18 @@ class DrillsTest {
       undrilled.removeAll(run(FaultKind.LOST_QUORUM, seed).marks());
     }
     assertThat(undrilled).isEmpty();
+  }
+
+  @Test
+  void anEarlyCheckFindsAnEditedReplicaWithoutTheOperator() {
+    long seed =
+        LongStream.range(1, 100)
+            .filter(each -> DRILLS.faults().features(each).contains("early-checks"))
+            .filter(each -> !DRILLS.faults().features(each).contains("preset"))
+            .findFirst()
+            .orElseThrow();
+    assertThat(run(FaultKind.EDITED_REPLICA, seed).marks())
+        .contains("problem-replicas-differ", Marks.met("edited-replica", "early-checks"));
   }
 
   @Test
