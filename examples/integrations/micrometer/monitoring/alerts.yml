@@ -272,7 +272,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }}: state() differed between replicas in the last 7 hours"
-          description: "Run balsa-admin check to find the group. balsa-admin status does not show this."
+          description: "Run balsa-admin check --strict to find the group and the members."
           runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#differing-states"
 
       - alert: BalsaLeaderCallbackFailing

@@ -31,6 +31,7 @@ class Locks extends TypedStateMachine<Locks.Command, Long, Locks.State> implemen
 
   Locks() {
     super(PROTOCOL.commands(), PROTOCOL.results(), Codec.of(State.class));
+    requireEqualState();
   }
 
   @Override

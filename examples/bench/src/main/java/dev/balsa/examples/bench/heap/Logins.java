@@ -34,6 +34,7 @@ class Logins extends TypedStateMachine<Logins.Command, Boolean, Logins.State> im
 
   Logins() {
     super(COMMANDS, Codec.of(Boolean.class), Codec.of(State.class));
+    requireEqualState();
   }
 
   /** Returns whether the token was logged in before. */

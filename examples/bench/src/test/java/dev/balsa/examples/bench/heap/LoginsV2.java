@@ -47,6 +47,7 @@ class LoginsV2 extends TypedStateMachine<LoginsV2.Command, Boolean, LoginsV2.Sta
 
   LoginsV2() {
     super(COMMANDS, Codec.of(Boolean.class), Codec.of(State.class));
+    requireEqualState();
   }
 
   /** Returns whether the token was logged in before. */

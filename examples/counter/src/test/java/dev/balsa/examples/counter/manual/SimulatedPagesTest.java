@@ -48,6 +48,7 @@ class SimulatedPagesTest {
 
     Account() {
       super(Codec.of(Command.class), Codec.LONG, Codec.of(State.class)); // results are Longs
+      requireEqualState(); // report members whose state() differs
     }
 
     protected Long apply(Command command, long index) { // in the same order on every member

@@ -28,6 +28,7 @@ final class LinKv {
 
     Registers() {
       super(Codec.of(Command.class), Codec.LONG, Codec.of(State.class));
+      requireEqualState();
     }
 
     int get(int key) {
