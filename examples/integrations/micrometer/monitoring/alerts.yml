@@ -360,7 +360,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }}: a certificate of the peer port expires soon, or has expired"
+          summary: "{{ $labels.instance }}: a certificate of the peer port expires soon, has expired, or is unusable"
           description: "Replace it before you restart any host. The host's log names it."
           runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#certificates"
 
@@ -369,6 +369,6 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }}: a certificate of the remote port expires soon, or has expired"
+          summary: "{{ $labels.instance }}: a certificate of the remote port expires soon, has expired, or is unusable"
           description: "Replace it before you restart any host. The host's log names it."
           runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#certificates"
