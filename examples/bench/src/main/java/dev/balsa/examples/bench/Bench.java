@@ -17,7 +17,7 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     versionProvider = Bench.Version.class,
     synopsisSubcommandLabel =
-        "day | core | wal | library | groups | state | check | heap | watch | cluster | cold-start | memory | links | failover | restart",
+        "day | lasting | core | wal | library | groups | state | check | heap | watch | cluster | cold-start | memory | links | failover | restart",
     subcommands = {
       CheckCommand.class,
       ClusterCommand.class,
@@ -27,6 +27,7 @@ import picocli.CommandLine.Spec;
       FailoverCommand.class,
       GroupsCommand.class,
       HeapCommand.class,
+      LastingCommand.class,
       LibraryCommand.class,
       LinksCommand.class,
       MemoryCommand.class,
@@ -72,7 +73,7 @@ public final class Bench implements Runnable {
   public void run() {
     throw new ParameterException(
         spec.commandLine(),
-        "say what to measure: day, core, wal, library, groups, state, check, heap, watch, cluster, cold-start,"
+        "say what to measure: day, lasting, core, wal, library, groups, state, check, heap, watch, cluster, cold-start,"
             + " memory, links, failover or restart");
   }
 

@@ -88,10 +88,7 @@ final class DayCommand implements Callable<Integer> {
     OptionRanges.require(spec, "--runs", runs, 1, 20);
     OptionRanges.require(spec, "--pause-millis", pauseMillis, 100, 10_000);
     List<Event> chosen = events.stream().map(this::eventNamed).toList();
-    if (plot != null && (Files.isDirectory(plot) || !Files.isDirectory(plot.resolveSibling(".")))) {
-      throw new ParameterException(
-          spec.commandLine(), "--plot must be a file in an existing directory, but is " + plot);
-    }
+    OptionRanges.requireOutputFile(spec, "--plot", plot);
     if (!Files.exists(Path.of("/proc/net/tcp"))) {
       throw new BenchException("the proxies between the members need /proc; run this on Linux");
     }

@@ -2,6 +2,7 @@
 package dev.balsa.examples.bench.day;
 
 import dev.balsa.examples.bench.measure.BenchException;
+import dev.balsa.examples.bench.measure.LoopbackCertificate;
 import dev.balsa.examples.bench.measure.MemberJvm;
 import dev.balsa.examples.bench.measure.Questions;
 import dev.balsa.examples.kv.launcher.Processes;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.examples.bench.day;
+package dev.balsa.examples.bench.measure;
 
-import dev.balsa.examples.bench.measure.BenchException;
 import dev.balsa.examples.kv.launcher.Processes;
 import dev.balsa.raft.netty.tls.Certificates;
 import java.io.IOException;
@@ -14,14 +13,15 @@ import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
-/** One throwaway, self-signed certificate for all members and clients, from the JDK's keytool. */
+/** A throwaway, self-signed certificate for members or clients, from the JDK's keytool. */
 @NullMarked
-final class LoopbackCertificate {
+public final class LoopbackCertificate {
   private static final String NAME = "loopback";
 
   private LoopbackCertificate() {}
 
-  static void create(Path directory) throws IOException, InterruptedException {
+  /** Writes {@code tls.crt} and {@code tls.key}. */
+  public static void create(Path directory) throws IOException, InterruptedException {
     Path store = directory.resolve("tls.p12");
     Path log = directory.resolve("keytool.log");
     List<String> command = new ArrayList<>();
@@ -46,7 +46,7 @@ final class LoopbackCertificate {
     }
   }
 
-  static Certificates load(Path directory) throws IOException {
+  public static Certificates load(Path directory) throws IOException {
     Path certificate = directory.resolve("tls.crt");
     return Certificates.of(certificate, directory.resolve("tls.key"), certificate);
   }
