@@ -32,14 +32,15 @@ final class SessionCommands {
               "bytes",
               "max_bytes",
               "max_unacknowledged",
-              "time_to_live_seconds");
+              "time_to_live_seconds",
+              "used_percent");
       for (long id : survey.replicas.keySet()) {
         survey.replicasOf(id).values().stream()
             .filter(GroupReport::hasSessionTable)
             .max(Comparator.comparingLong(GroupReport::getApplied))
             .ifPresentOrElse(
                 newest -> addRow(table, id, newest.getSessionTable()),
-                () -> table.add(id, null, null, null, null, null, null));
+                () -> table.add(id, null, null, null, null, null, null, null));
       }
       tool.terminal.print(table);
       return 0;
@@ -54,7 +55,8 @@ final class SessionCommands {
           report.getBytes(),
           limits.getMaxBytes(),
           limits.getMaxUnacknowledged(),
-          limits.getTimeToLiveMillis() / 1000);
+          limits.getTimeToLiveMillis() / 1000,
+          report.hasUsedPercent() ? report.getUsedPercent() : null);
     }
   }
 

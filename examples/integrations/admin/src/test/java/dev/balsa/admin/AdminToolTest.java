@@ -151,6 +151,8 @@ class AdminToolTest {
     client.openSession().get();
     assertThat(column("members", "problems")).containsExactly("[session table full]");
     assertThat(column("sessions", "sessions")).containsExactly("1");
+    assertThat(column("sessions", "used_percent")).containsExactly("100");
+    assertThat(run(6, "status")).contains("set-session-limits --group 1 --max-sessions 2");
 
     fails(2, "set-session-limits", "name a limit");
     fails(1, "set-session-limits --max-sessions 0", "at least 1, but is 0");
