@@ -65,8 +65,12 @@ public record LastingBenchmark(int rate, int timeToLiveSeconds, int periods) {
   /** The log and its cache are scaled down too, so that they reach their bounds in a short run. */
   private List<String> settings() {
     int snapshotEvery = Math.min(100_000, rate * timeToLiveSeconds);
-    return List.of("--remote.session-share-percent=100", "--wal.segment-bytes=1MB", "--node.entry-cache-bytes=1MB",
-        "--node.snapshot-every=" + snapshotEvery, "--node.trailing-entries=" + snapshotEvery / 10);
+    return List.of(
+        "--remote.session-share-percent=100",
+        "--wal.segment-bytes=1MB",
+        "--node.entry-cache-bytes=1MB",
+        "--node.snapshot-every=" + snapshotEvery,
+        "--node.trailing-entries=" + snapshotEvery / 10);
   }
 
   private int commandsPerInterval() {
