@@ -200,7 +200,7 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
     long ownBytes = openTransactionBytes();
     // The first rows are read back, and a failure of that must fail the batch.
     boolean hasFirstRows = rowBytes > 0 && table.rows.storedHeader() == null;
-    if (hasFirstRows || ownBytes >= maxOpenBytes - rowBytes) {
+    if (hasFirstRows || table.rows.hasManyChangedKeys() || ownBytes >= maxOpenBytes - rowBytes) {
       commitUpTo(lastIndex);
     } else {
       openIndex = lastIndex;

@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 public final class PagedRows {
   /** The lowest time of a kind without rows. */
-  public static final long NO_TIME = Long.MAX_VALUE;
+  public static final long NO_TIME = RowNode.NO_TIME;
 
-  /** The root of each empty tree. It never changes. */
-  private static final RowNode EMPTY = new RowPage(0);
+  /** The root of each empty tree. Its generation is never writable. */
+  private static final RowNode EMPTY = new RowPage(-1);
 
   /** Tree i holds the kinds 2i - 1 and 2i. */
   private final List<RowNode> roots = new ArrayList<>();
@@ -60,28 +60,17 @@ public final class PagedRows {
     while (roots.size() <= tree) {
       roots.add(EMPTY);
     }
-    RowNode root = writable(roots, tree);
-    byte[] old = root.set(key, value, this);
+    // Another thread may be writing a snapshot, which must not see later commands.
+    long writableFrom = openViews.get() > 0 ? generation : 0;
+    RowNode root = roots.get(tree).writable(writableFrom);
+    byte[] old = root.set(key, value, writableFrom);
     RowNode.Split split = root.maybeSplit();
     if (split != null) {
-      List<RowNode> halves = List.of(root, split.upper());
-      roots.set(tree, new RowBranch(generation, halves, List.of(split.bound())));
-    } else if (root.isEmpty()) {
-      roots.set(tree, EMPTY);
+      root = new RowBranch(root, split);
     }
+    roots.set(tree, root.isEmpty() ? EMPTY : root);
     size += (value == null ? 0 : 1) - (old == null ? 0 : 1);
     return old;
-  }
-
-  /** The node at this position, which is first replaced by a copy if it may be shared. */
-  RowNode writable(List<RowNode> nodes, int at) {
-    RowNode node = nodes.get(at);
-    // Another thread may be writing a snapshot, which must not see later commands.
-    if (node.equals(EMPTY) || (node.generation < generation && openViews.get() > 0)) {
-      node = node.copy(generation);
-      nodes.set(at, node);
-    }
-    return node;
   }
 
   /** The highest key up to this one in its tree, so possibly of the other kind; or null. */

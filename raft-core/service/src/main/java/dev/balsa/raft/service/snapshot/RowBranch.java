@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service.snapshot;
 
+import java.util.Arrays;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;
@@ -11,54 +12,98 @@ import org.jspecify.annotations.Nullable;
 /** An inner node. It drops a child that becomes empty, and merges none. */
 @NullMarked
 final class RowBranch extends RowNode {
-  private static final int MAX_CHILDREN = 32;
+  private static final int CAPACITY = 64;
 
-  private final List<RowNode> children;
+  private final RowNode[] children = new RowNode[CAPACITY];
 
-  /** Bound i is the lowest key that belongs to child i + 1. */
-  private final List<byte[]> bounds;
+  /** The lowest key that belongs to each child. The first child takes all lower keys too. */
+  private final byte[][] bounds = new byte[CAPACITY][];
 
-  RowBranch(long generation, List<RowNode> children, List<byte[]> bounds) {
-    super(generation);
-    this.children = new ArrayList<>(children);
-    this.bounds = new ArrayList<>(bounds);
+  // Copies of what searches need from the bounds and the children, which saves CPU cache misses.
+  private final long[] prefixes = new long[CAPACITY];
+  private final long[] oddTimes = new long[CAPACITY];
+  private final long[] evenTimes = new long[CAPACITY];
+
+  private int count;
+
+  /** A new root above the halves of the old one. */
+  RowBranch(RowNode lower, Split split) {
+    super(lower.generation);
+    count = 1;
+    setChild(0, lower);
+    insert(1, split);
     findBothOldest();
   }
 
+  /** A copy of the source's children from this position on. */
+  private RowBranch(long generation, RowBranch source, int from) {
+    super(generation);
+    replaceTail(0, source, from);
+    findBothOldest();
+  }
+
+  /** Replaces the children from {@code to} on by those that the source has from {@code from} on. */
+  private void replaceTail(int to, RowBranch source, int from) {
+    int moved = source.count - from;
+    System.arraycopy(source.children, from, children, to, moved);
+    System.arraycopy(source.bounds, from, bounds, to, moved);
+    System.arraycopy(source.prefixes, from, prefixes, to, moved);
+    System.arraycopy(source.oddTimes, from, oddTimes, to, moved);
+    System.arraycopy(source.evenTimes, from, evenTimes, to, moved);
+    count = to + moved;
+    Arrays.fill(children, count, CAPACITY, null);
+  }
+
+  private void insert(int at, Split split) {
+    replaceTail(at + 1, this, at);
+    bounds[at] = split.bound();
+    prefixes[at] = prefixOf(split.bound());
+    setChild(at, split.upper());
+  }
+
+  @SuppressWarnings("ReferenceEquality") // storing the same reference would cause work for the GC
+  private void setChild(int at, RowNode child) {
+    if (children[at] != child) {
+      children[at] = child;
+    }
+    oddTimes[at] = child.oldest(1);
+    evenTimes[at] = child.oldest(2);
+  }
+
+  private long[] timesOf(int kind) {
+    return isSameKind(kind, 1) ? oddTimes : evenTimes;
+  }
+
   private int childOf(byte[] key) {
-    int low = 0;
-    int high = bounds.size();
-    while (low < high) {
-      int middle = (low + high) >>> 1;
-      byte[] bound = bounds.get(middle);
-      if (compare(key, bound, 0, bound.length) < 0) {
-        high = middle;
-      } else {
-        low = middle + 1;
+    long prefix = prefixOf(key);
+    int at = 0;
+    for (int left = count; left > 1; left -= left / 2) {
+      int next = at + left / 2;
+      if (prefix != prefixes[next]) {
+        at = prefix > prefixes[next] ? next : at;
+      } else if (compare(key, bounds[next], 0, bounds[next].length) >= 0) {
+        at = next;
       }
     }
-    return low;
+    return at;
   }
 
   @Override
   byte @Nullable [] get(byte[] key) {
-    return children.get(childOf(key)).get(key);
+    return children[childOf(key)].get(key);
   }
 
   @Override
-  byte @Nullable [] set(byte[] key, byte @Nullable [] value, PagedRows owner) {
+  byte @Nullable [] set(byte[] key, byte @Nullable [] value, long writableFrom) {
     int at = childOf(key);
-    RowNode child = owner.writable(children, at);
-    byte[] old = child.set(key, value, owner);
+    RowNode child = children[at].writable(writableFrom);
+    byte[] old = child.set(key, value, writableFrom);
     Split split = child.maybeSplit();
+    setChild(at, child);
     if (split != null) {
-      bounds.add(at, split.bound());
-      children.add(at + 1, split.upper());
+      insert(at + 1, split);
     } else if (child.isEmpty()) {
-      children.remove(at);
-      if (!bounds.isEmpty()) {
-        bounds.remove(Math.max(0, at - 1));
-      }
+      replaceTail(at, this, at + 1);
     }
     onChanged(key[0], old, value);
     return old;
@@ -68,64 +113,62 @@ final class RowBranch extends RowNode {
   byte @Nullable [] floorKey(byte[] key) {
     byte[] found = null;
     for (int at = childOf(key); at >= 0 && found == null; at--) {
-      found = children.get(at).floorKey(key);
+      found = children[at].floorKey(key);
     }
     return found;
   }
 
   @Override
   void collectRange(byte[] first, byte[] last, List<byte[]> keys) {
-    for (RowNode child : children.subList(childOf(first), childOf(last) + 1)) {
-      child.collectRange(first, last, keys);
+    for (int at = childOf(first), end = childOf(last); at <= end; at++) {
+      children[at].collectRange(first, last, keys);
     }
   }
 
   @Override
   void collectUntil(int kind, long millis, int limit, List<byte[]> keys) {
-    for (int at = 0; at < children.size() && keys.size() < limit; at++) {
-      if (children.get(at).oldest(kind) <= millis) {
-        children.get(at).collectUntil(kind, millis, limit, keys);
+    long[] times = timesOf(kind);
+    for (int at = 0; at < count; at++) {
+      if (times[at] <= millis && keys.size() < limit) {
+        children[at].collectUntil(kind, millis, limit, keys);
       }
     }
   }
 
   @Override
   void write(int kind, OutputStream out) throws IOException {
-    for (RowNode child : children) {
-      child.write(kind, out);
+    for (int at = 0; at < count; at++) {
+      children[at].write(kind, out);
     }
   }
 
   @Override
   boolean isEmpty() {
-    return children.isEmpty();
+    return count == 0;
   }
 
   @Override
   @Nullable Split maybeSplit() {
-    if (children.size() <= MAX_CHILDREN) {
+    if (count < CAPACITY) {
       return null;
     }
-    int kept = children.size() / 2;
-    List<RowNode> upperChildren = children.subList(kept, children.size());
-    List<byte[]> upperBounds = bounds.subList(kept, bounds.size());
-    RowBranch upper = new RowBranch(generation, upperChildren, upperBounds);
-    upperChildren.clear();
-    upperBounds.clear();
+    RowBranch upper = new RowBranch(generation, this, count / 2);
+    replaceTail(count / 2, this, count);
     findBothOldest();
-    return new Split(bounds.remove(kept - 1), upper);
+    return new Split(upper.bounds[0], upper);
   }
 
   @Override
   RowNode copy(long generation) {
-    return new RowBranch(generation, children, bounds);
+    return new RowBranch(generation, this, 0);
   }
 
   @Override
   long findOldest(int kind, long floor) {
-    long oldest = PagedRows.NO_TIME;
-    for (int at = 0; at < children.size() && oldest > floor; at++) {
-      oldest = Math.min(oldest, children.get(at).oldest(kind));
+    long[] times = timesOf(kind);
+    long oldest = NO_TIME;
+    for (int at = 0; at < count && oldest > floor; at++) {
+      oldest = Math.min(oldest, times[at]);
     }
     return oldest;
   }

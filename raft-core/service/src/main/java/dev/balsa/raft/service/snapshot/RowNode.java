@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service.snapshot;
 
+import java.util.Arrays;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.invoke.MethodHandles;
@@ -13,14 +14,16 @@ import org.jspecify.annotations.Nullable;
 /** A node of one of the trees of {@link PagedRows}, which holds an odd kind and the next one. */
 @NullMarked
 abstract sealed class RowNode permits RowBranch, RowPage {
+  static final long NO_TIME = Long.MAX_VALUE;
+
   private static final VarHandle LONGS =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
-  /** The number of views that had been taken when this node was created. */
+  /** At most the number of views that had been taken when this node was created. */
   final long generation;
 
-  private long oldestOfOddKind = PagedRows.NO_TIME;
-  private long oldestOfEvenKind = PagedRows.NO_TIME;
+  private long oldestOfOddKind = NO_TIME;
+  private long oldestOfEvenKind = NO_TIME;
 
   /** The upper part of a node that was split, and the key from which rows belong there. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -33,7 +36,7 @@ abstract sealed class RowNode permits RowBranch, RowPage {
   abstract byte @Nullable [] get(byte[] key);
 
   /** Stores a row, or removes it if the value is null. Returns the previous value. */
-  abstract byte @Nullable [] set(byte[] key, byte @Nullable [] value, PagedRows owner);
+  abstract byte @Nullable [] set(byte[] key, byte @Nullable [] value, long writableFrom);
 
   abstract byte @Nullable [] floorKey(byte[] key);
 
@@ -53,6 +56,11 @@ abstract sealed class RowNode permits RowBranch, RowPage {
 
   /** Searches for the lowest time of this kind, which is known to be at least {@code floor}. */
   abstract long findOldest(int kind, long floor);
+
+  /** This node, or a copy if its generation is lower, because a view may then share it. */
+  final RowNode writable(long writableFrom) {
+    return generation < writableFrom ? copy(writableFrom) : this;
+  }
 
   final long oldest(int kind) {
     return isSameKind(kind, 1) ? oldestOfOddKind : oldestOfEvenKind;
@@ -84,6 +92,12 @@ abstract sealed class RowNode permits RowBranch, RowPage {
 
   static long timeOf(byte[] bytes, int valueStart, int valueEnd) {
     return valueEnd - valueStart < Long.BYTES ? 0 : (long) LONGS.get(bytes, valueStart);
+  }
+
+  /** A number that orders keys as {@link #compare} does, unless it is equal for both. */
+  static long prefixOf(byte[] key) {
+    byte[] padded = key.length > Long.BYTES ? key : Arrays.copyOf(key, 1 + Long.BYTES);
+    return (long) LONGS.get(padded, 1) ^ Long.MIN_VALUE;
   }
 
   /** Orders keys by the unsigned bytes after their kind, and then by kind. */

@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
 /** A leaf: sorted rows in one array, each as in a snapshot (length, key, length, value). */
 @NullMarked
 final class RowPage extends RowNode {
-  private static final int MAX_ROWS = 64;
+  private static final int MAX_ROWS = 32;
 
   /** Bounds the bytes that a change moves. A larger row gets a page of its own. */
   private static final int MAX_BYTES = 32 << 10;
 
   /** The free bytes for each row in a newly allocated array. */
-  private static final int SPARE_BYTES = 24;
+  private static final int SPARE_BYTES = 20;
 
   /** An array with more shrinks, so that a row takes no more heap than the table counts for it. */
   private static final int MAX_SPARE_BYTES = 60;
@@ -84,17 +84,12 @@ final class RowPage extends RowNode {
 
   /** The first row whose key is not below this one, or the count. */
   private int ceiling(byte[] key) {
-    int low = 0;
-    int high = count;
-    while (low < high) {
-      int middle = (low + high) >>> 1;
-      if (compareToRow(key, middle) > 0) {
-        low = middle + 1;
-      } else {
-        high = middle;
-      }
+    // Unlike a binary search, this lets the CPU fetch the rows in parallel. A change moves them too.
+    int row = count;
+    while (row > 0 && compareToRow(key, row - 1) <= 0) {
+      row--;
     }
-    return low;
+    return row;
   }
 
   private boolean hasKey(int row, byte[] key) {
@@ -108,7 +103,7 @@ final class RowPage extends RowNode {
   }
 
   @Override
-  byte @Nullable [] set(byte[] key, byte @Nullable [] value, PagedRows owner) {
+  byte @Nullable [] set(byte[] key, byte @Nullable [] value, long writableFrom) {
     int row = ceiling(key);
     byte[] old = hasKey(row, key) ? value(row) : null;
     if (value != null) {
@@ -217,10 +212,10 @@ final class RowPage extends RowNode {
 
   @Override
   long findOldest(int kind, long floor) {
-    long oldest = PagedRows.NO_TIME;
+    long oldest = NO_TIME;
     for (int row = 0; row < count && oldest > floor; row++) {
       long time = time(row);
-      oldest = Math.min(oldest, hasKind(row, kind) ? time : PagedRows.NO_TIME);
+      oldest = Math.min(oldest, hasKind(row, kind) ? time : NO_TIME);
     }
     return oldest;
   }
