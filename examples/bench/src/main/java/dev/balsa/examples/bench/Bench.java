@@ -24,6 +24,7 @@ import picocli.CommandLine.Spec;
       ColdStartCommand.class,
       CoreCommand.class,
       DayCommand.class,
+      ExpiryCommand.class,
       FailoverCommand.class,
       GroupsCommand.class,
       HeapCommand.class,
