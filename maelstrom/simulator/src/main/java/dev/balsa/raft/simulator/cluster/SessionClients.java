@@ -2,6 +2,7 @@
 package dev.balsa.raft.simulator.cluster;
 
 import static dev.balsa.raft.model.GatedFeature.EXACT_EXPIRY;
+import static dev.balsa.raft.model.GatedFeature.SESSION_ALLOWANCE;
 
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
@@ -12,6 +13,7 @@ import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.time.SeededRandom;
+import dev.balsa.raft.service.GroupSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +36,11 @@ final class SessionClients {
 
   /** Long enough for an entry to expire with a time to live of one second. */
   private static final long EXPIRY_NANOS = 4 * SECOND;
+
+  /** Enough for short ticks, and more than {@link #FLOODED_BYTES} hold. */
+  private static final int KEYS_PER_FLOOD = 400;
+
+  private static final long FLOODED_BYTES = 44_000;
 
   private final World<?> world;
   private final ShardSafety safety;
@@ -58,6 +65,9 @@ final class SessionClients {
   private boolean mayReachLimits;
   private boolean isTestingExpiry;
   private boolean hasSeenExpiry;
+
+  /** The caller of all requests since the flood of keys; null if there was none. */
+  private Session.@Nullable Owner flooder;
 
   SessionClients(
       World<?> world,
@@ -110,7 +120,8 @@ final class SessionClients {
   }
 
   private TypedClient<Long, Long> client(ShardReplica at) {
-    return Objects.requireNonNull(at.run()).client().withRetryTime(drawRetryTime());
+    var client = Objects.requireNonNull(at.run()).client().withRetryTime(drawRetryTime());
+    return flooder == null ? client : client.onBehalfOf(flooder);
   }
 
   /** Makes a call after this delay, at any replica that then runs. */
@@ -136,6 +147,13 @@ final class SessionClients {
     if (isChangingLimits || now() < keepsLimitsUntil) {
       return;
     }
+    int level = GroupSettings.of(Objects.requireNonNull(at.run()).node()).featureLevel();
+    if (flooder == null && !mayReachLimits && SESSION_ALLOWANCE.isOn(level) && chance.oneIn(12)) {
+      flooder = new Session.Owner(1, chance.oneIn(2) ? 100 : 85, false);
+      SessionLimits small = SessionLimits.DEFAULT.withMaxBytes(FLOODED_BYTES);
+      changeLimits(at, small.withTimeToLive(Duration.ofSeconds(2)), 2 * SECOND, this::flood);
+      return;
+    }
     long ttl = chance.oneIn(4) ? 16 * SECOND : SECOND << chance.below(2);
     SessionLimits limits = SessionLimits.DEFAULT.withTimeToLive(Duration.ofNanos(ttl));
     if (chance.oneIn(8)) {
@@ -143,6 +161,17 @@ final class SessionClients {
       limits = limits.withMaxSessions(SESSIONS).withMaxUnacknowledged(2).withMaxBytes(2_000);
     }
     changeLimits(at, limits, ttl, ttl > 2 * SECOND ? this::lowerAfterLongTick : () -> {});
+  }
+
+  /**
+   * Fills the table or the caller's share with keys, which must stop no session. Repeats that come
+   * after the expiry then displace the rows of expired keys.
+   */
+  private void flood() {
+    keepsLimitsUntil = now() + 4 * SECOND;
+    for (int i = 0; i < KEYS_PER_FLOOD; i++) {
+      later(chance.between(0, SECOND / 16), at -> new Key().call(at));
+    }
   }
 
   /**
@@ -258,10 +287,12 @@ final class SessionClients {
               requireJustified(
                   failure,
                   reason ->
-                      reason == Reason.COMMAND_MISMATCH
-                          ? isShared
-                          : reason == Reason.SESSION_EXPIRED
-                              && mayHaveExpired(isApplied ? firstCalledAt : calledAt)));
+                      switch (reason) {
+                        case COMMAND_MISMATCH -> isShared;
+                        case LIMIT_REACHED -> flooder != null;
+                        case SESSION_EXPIRED -> mayHaveExpired(isApplied ? firstCalledAt : calledAt);
+                        default -> false;
+                      }));
       if (chance.oneIn(2)) {
         later(drawPause(), this::call);
       }
