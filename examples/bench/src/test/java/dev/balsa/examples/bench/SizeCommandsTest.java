@@ -109,7 +109,18 @@ class SizeCommandsTest {
   }
 
   @Test
+  @Tag("e2e")
+  @Tag("extended")
+  void expiryMeasuresKeysAndAnEmptyTable() {
+    assertThat(run("expiry", "--dir=" + directory, "--keys=5000")).as(err.toString()).isZero();
+    assertThat(after("keyed commands per second")).isPositive();
+    assertThat(after("slowest command with an empty table, ms")).isPositive();
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
   void refusesWhatItCannotMeasure() {
+    assertThat(run("expiry", "--keys=0")).isEqualTo(2);
     assertThat(run("check", "--databases=h2")).isEqualTo(2);
     assertThat(run("heap", "--entries=0")).isEqualTo(2);
     assertThat(run("groups", "--groups=10,1")).isEqualTo(2);

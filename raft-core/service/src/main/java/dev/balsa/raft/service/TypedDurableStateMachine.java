@@ -88,7 +88,8 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
    * The heap, in bytes, that the pending write holds. Override it to let the pending write span
    * batches; {@code flush} and {@code checkpoint} must then begin with {@link
    * #commitOpenTransaction}. The host commits before a read, when the group is idle or stops, and
-   * at the latest after 5 s, 250 ms of {@code apply}, or 2 MiB (16 MiB for all groups of a host).
+   * at the latest after 5 s, 250 ms of {@code apply}, or 2 MiB (16 MiB for all groups of a host). A
+   * batch also commits once 256 rows of idempotency keys have changed.
    *
    * @return {@link Long#MAX_VALUE}, the default, to commit at the end of this batch
    */

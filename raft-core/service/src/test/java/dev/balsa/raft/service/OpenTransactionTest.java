@@ -120,6 +120,15 @@ class OpenTransactionTest {
   }
 
   @Test
+  void manyChangedKeysEndTheTransaction() {
+    for (int key = 0; key < TickBudget.KEYS; key++) {
+      assertThat(machine().total()).isEqualTo(5);
+      group.await(group.clientOf(leader).proposeOnce("key " + key, 1L));
+    }
+    assertThat(machine().total()).isEqualTo(15 + TickBudget.KEYS);
+  }
+
+  @Test
   void anIdleCommitOnAFullDiskIsReplayed() {
     machine().nextFailure = Fragile.OnDisk.full();
     group.runUntil(() -> machine().total() == 15 && !node().isReopening());

@@ -2,6 +2,7 @@
 package dev.balsa.examples.bench.heap;
 
 import dev.balsa.examples.bench.measure.Figures;
+import dev.balsa.examples.kv.trial.Ports;
 import dev.balsa.jdbc.JdbcMachine;
 import dev.balsa.jdbc.SqlDatabase;
 import dev.balsa.raft.netty.NettyTransport;
@@ -14,7 +15,6 @@ import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.service.TypedStateMachine;
 import dev.balsa.raft.wal.Wal;
-import dev.balsa.examples.kv.trial.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -161,12 +161,18 @@ public final class ExpiryBenchmark {
 
   private static final class InSqlite extends JdbcMachine<Long, Long> {
     InSqlite() {
-      super(SqlDatabase.sqlite(), Codec.LONG, Codec.LONG, "CREATE TABLE sums (id INTEGER PRIMARY KEY, total INTEGER)");
+      super(
+          SqlDatabase.sqlite(),
+          Codec.LONG,
+          Codec.LONG,
+          "CREATE TABLE sums (id INTEGER PRIMARY KEY, total INTEGER)");
     }
 
     @Override
     protected Long apply(Long amount, long index) {
-      update("INSERT INTO sums VALUES (1, ?) ON CONFLICT DO UPDATE SET total = total + excluded.total", amount);
+      update(
+          "INSERT INTO sums VALUES (1, ?) ON CONFLICT DO UPDATE SET total = total + excluded.total",
+          amount);
       return index;
     }
   }

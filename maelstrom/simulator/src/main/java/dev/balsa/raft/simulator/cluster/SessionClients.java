@@ -6,6 +6,7 @@ import static dev.balsa.raft.model.GatedFeature.SESSION_ALLOWANCE;
 
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.service.GroupSettings;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.RejectedException.Reason;
 import dev.balsa.raft.service.Session;
@@ -13,7 +14,6 @@ import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.time.SeededRandom;
-import dev.balsa.raft.service.GroupSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -290,7 +290,8 @@ final class SessionClients {
                       switch (reason) {
                         case COMMAND_MISMATCH -> isShared;
                         case LIMIT_REACHED -> flooder != null;
-                        case SESSION_EXPIRED -> mayHaveExpired(isApplied ? firstCalledAt : calledAt);
+                        case SESSION_EXPIRED ->
+                            mayHaveExpired(isApplied ? firstCalledAt : calledAt);
                         default -> false;
                       }));
       if (chance.oneIn(2)) {

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service.snapshot;
 
-import java.util.Arrays;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;

@@ -84,7 +84,8 @@ final class RowPage extends RowNode {
 
   /** The first row whose key is not below this one, or the count. */
   private int ceiling(byte[] key) {
-    // Unlike a binary search, this lets the CPU fetch the rows in parallel. A change moves them too.
+    // Unlike a binary search, this lets the CPU fetch the rows in parallel. A change moves them
+    // too.
     int row = count;
     while (row > 0 && compareToRow(key, row - 1) <= 0) {
       row--;
