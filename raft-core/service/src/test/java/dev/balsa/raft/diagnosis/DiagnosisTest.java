@@ -411,9 +411,9 @@ class DiagnosisTest {
       out.writeInt(0);
       out.writeInt(0);
       out.writeInt(1);
-      out.writeInt(1);
       Codec.BYTES.write(Codec.of(CatalogReport.class).encode(CatalogReport.NONE), out);
       if (isLater) {
+        out.writeInt(0);
         out.writeInt(0);
         out.writeInt(0);
         out.writeUTF("a later section");

@@ -109,10 +109,10 @@ class ComparisonTest {
   @Test
   void periodsAreSpreadOverTheGroupsAndSurviveAWrongClock() {
     Duration hour = Duration.ofHours(1);
-    Findings atZero = new Findings(1, 0, List.of(), List.of());
+    Findings atStart = new Findings(1, 1, List.of(), List.of());
     long dueAfterHalf =
         LongStream.range(0, 1000)
-            .filter(id -> new CheckSchedule(hour, 7, id).isDue(atZero, hour.toMillis() / 2))
+            .filter(id -> new CheckSchedule(hour, 7, id).isDue(atStart, hour.toMillis() / 2))
             .count();
     assertThat(dueAfterHalf).isBetween(400L, 600L);
     Findings inFuture = new Findings(1, Duration.ofDays(999).toMillis(), List.of(), List.of());
