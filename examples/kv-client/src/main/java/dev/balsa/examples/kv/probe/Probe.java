@@ -129,24 +129,46 @@ public final class Probe {
    */
   public static String tryRead(ManagedChannel channel) {
     try {
+      read(channel);
       // A new or repaired member serves before it votes, but cannot yet make up for a stopped one.
-      boolean isLearner =
-          MaintenanceGrpc.newBlockingStub(channel)
-              .withDeadlineAfter(ATTEMPT.toMillis(), TimeUnit.MILLISECONDS)
-              .status(StatusRequest.getDefaultInstance())
-              .getIsLearner();
-      if (isLearner) {
-        return "it is still a learner";
-      }
-      KVGrpc.newBlockingStub(channel)
-          .withDeadlineAfter(ATTEMPT.toMillis(), TimeUnit.MILLISECONDS)
-          .range(RangeRequest.newBuilder().setKey(HEALTH_KEY).build());
-      return null;
+      // Only after the read is its configuration current.
+      return isLearner(channel) ? "it is still a learner" : null;
     } catch (StatusRuntimeException e) {
       // A refused connection backs off for seconds; the member may be there the next moment.
       channel.resetConnectBackoff();
+      return reason(e);
+    }
+  }
+
+  private static void read(ManagedChannel channel) {
+    try {
+      KVGrpc.newBlockingStub(channel)
+          .withDeadlineAfter(ATTEMPT.toMillis(), TimeUnit.MILLISECONDS)
+          .range(RangeRequest.newBuilder().setKey(HEALTH_KEY).build());
+    } catch (StatusRuntimeException e) {
       // Asked for a name only once the read would have worked.
-      return needsUser(e) ? null : reason(e);
+      if (!needsUser(e)) {
+        throw e;
+      }
+    }
+  }
+
+  /** False if Status needs a user, and the member does not serve its metrics either. */
+  private static boolean isLearner(ManagedChannel channel) {
+    try {
+      return MaintenanceGrpc.newBlockingStub(channel)
+          .withDeadlineAfter(ATTEMPT.toMillis(), TimeUnit.MILLISECONDS)
+          .status(StatusRequest.getDefaultInstance())
+          .getIsLearner();
+    } catch (StatusRuntimeException e) {
+      if (!needsUser(e)) {
+        throw e;
+      }
+    }
+    try {
+      return gauge(metrics(channel.authority()), "etcd_server_is_learner") == 1;
+    } catch (IOException e) {
+      return false;
     }
   }
 
