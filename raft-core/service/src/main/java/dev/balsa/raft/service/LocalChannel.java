@@ -15,11 +15,16 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class LocalChannel<C, R> implements OrderedSession.Channel<C, Applied<R>> {
+  private static final long IDLE_NANOS = Duration.ofSeconds(2).toNanos();
+
   private final TypedClient<C, R> client;
   private final TypedClient<C, R> withoutRetries;
   private final long session;
   private final NanoClock clock;
   private volatile int maxUnacknowledged;
+
+  /** When the member ended the latest attempt or pause that it had accepted. */
+  private volatile CompletableFuture<Long> answeredNanos;
 
   LocalChannel(TypedClient<C, R> client, long session, int maxUnacknowledged, NanoClock clock) {
     this.client = client;
@@ -27,6 +32,7 @@ final class LocalChannel<C, R> implements OrderedSession.Channel<C, Applied<R>> 
     this.session = session;
     this.maxUnacknowledged = maxUnacknowledged;
     this.clock = clock;
+    this.answeredNanos = CompletableFuture.completedFuture(clock.nanoTime());
   }
 
   @Override
@@ -40,7 +46,7 @@ final class LocalChannel<C, R> implements OrderedSession.Channel<C, Applied<R>> 
 
       @Override
       public CompletableFuture<Applied<R>> send(long sequence, long acknowledged) {
-        return withoutRetries.proposeEncoded(session, sequence, acknowledged, encoded);
+        return track(withoutRetries.proposeEncoded(session, sequence, acknowledged, encoded));
       }
     };
   }
@@ -67,7 +73,10 @@ final class LocalChannel<C, R> implements OrderedSession.Channel<C, Applied<R>> 
     return client.after(pause);
   }
 
-  /** A stalled member's timer might never fire. Its read fails at once, and names the cause. */
+  /**
+   * A stalled member's timer might never fire, so a session that was idle does not wait for it. A
+   * busy one does: its futures wait for that thread anyway, and a short stall must not end it.
+   */
   @Override
   public CompletableFuture<?> beforeRetry(Duration pause) {
     CompletableFuture<RaftNode<Applied<R>>> member = client.member();
@@ -75,7 +84,21 @@ final class LocalChannel<C, R> implements OrderedSession.Channel<C, Applied<R>> 
         member.isDone()
             && !member.isCompletedExceptionally()
             && member.join().condition().has(Limit.APPLY_BEHIND);
-    return isStalled ? member.join().readIndex() : after(pause);
+    return isStalled && isIdle()
+        ? CompletableFuture.failedFuture(new IllegalStateException("the member is stalled"))
+        : track(after(pause));
+  }
+
+  private boolean isIdle() {
+    long now = clock.nanoTime();
+    return now - answeredNanos.getNow(now) >= IDLE_NANOS;
+  }
+
+  private <F extends CompletableFuture<?>> F track(F step) {
+    if (!step.isCompletedExceptionally()) {
+      answeredNanos = step.handle((result, failure) -> clock.nanoTime());
+    }
+    return step;
   }
 
   @Override

@@ -67,6 +67,25 @@ class StalledHostTest {
   }
 
   @Test
+  void busyOrderedSessionsOutlastAShortStall() {
+    long blocked = hosts.begin().leader() % 3 + 1;
+    var client = hosts.on(blocked).client(Hosts.SHARD);
+    var pipelined = hosts.await(client.openOrderedSession());
+    var sequential = hosts.await(client.openOrderedSession());
+
+    hosts.heldApplies = blocked;
+    pipelined.propose(ADD);
+    var chain = sequential.propose(ADD).thenCompose(first -> sequential.propose(ADD));
+    hosts.run(8_000);
+    assertSentAway(client.propose(ADD));
+    pipelined.propose(ADD);
+
+    hosts.heldApplies = 0;
+    hosts.await(chain);
+    assertThat(hosts.await(pipelined.propose(ADD)).value()).isEqualTo(5 * ADD.amount());
+  }
+
+  @Test
   void aHostUnderLoadStaysReadyAndQuiet() {
     long follower = hosts.begin().leader() % 3 + 1;
     Readiness readiness = Readiness.of(hosts.on(follower));
