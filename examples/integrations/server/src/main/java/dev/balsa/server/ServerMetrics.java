@@ -7,7 +7,6 @@ import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -42,7 +41,11 @@ final class ServerMetrics implements AutoCloseable {
   final PrometheusMeterRegistry shared = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
 
   private final PrometheusMeterRegistry own = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-  private final List<JvmGcMetrics> gcListeners = new ArrayList<>();
+
+  /** Separate, because an application may bind these too, and each pause would count twice. */
+  private final PrometheusMeterRegistry gc = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+
+  private final JvmGcMetrics gcListener = new JvmGcMetrics();
   private final AtomicBoolean isFailing = new AtomicBoolean();
   private final ExecutorService threads =
       new ThreadPoolExecutor(
@@ -54,13 +57,16 @@ final class ServerMetrics implements AutoCloseable {
       host.bindTo(registry);
       new JvmMemoryMetrics().bindTo(registry);
       new UptimeMetrics().bindTo(registry);
-      JvmGcMetrics gc = new JvmGcMetrics();
-      gcListeners.add(gc);
-      gc.bindTo(registry);
     }
+    gcListener.bindTo(gc);
   }
 
   String scrape() {
+    String text = scrapeSharedOrOwn();
+    return text.contains("# TYPE jvm_gc_max_data_size_bytes ") ? text : text + gc.scrape();
+  }
+
+  private String scrapeSharedOrOwn() {
     try {
       String text = scrapeShared();
       isFailing.set(false);
@@ -96,7 +102,8 @@ final class ServerMetrics implements AutoCloseable {
   @Override
   public void close() {
     threads.shutdownNow();
-    gcListeners.forEach(JvmGcMetrics::close);
+    gcListener.close();
+    gc.close();
     shared.close();
     own.close();
   }

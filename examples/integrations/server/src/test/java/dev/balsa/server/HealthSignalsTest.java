@@ -15,6 +15,7 @@ import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.raft.testkit.FreePorts;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -92,6 +93,21 @@ class HealthSignalsTest extends Servers {
       released.complete(0L);
     }
     await(blocked::isReady);
+  }
+
+  @Test
+  void gcIsCountedOnceIfTheApplicationBindsItToo() {
+    String series = "# TYPE jvm_gc_memory_allocated_bytes_total";
+    try (var metrics = new ServerMetrics();
+        var applications = new JvmGcMetrics()) {
+      metrics.bind(registry -> {});
+      assertThat(metrics.scrape()).containsOnlyOnce(series);
+      assertThat(metrics.shared.find("jvm.gc.memory.allocated").counter())
+          .as("a counter that both listeners would increment")
+          .isNull();
+      applications.bindTo(metrics.shared);
+      assertThat(metrics.scrape()).containsOnlyOnce(series);
+    }
   }
 
   @Test
