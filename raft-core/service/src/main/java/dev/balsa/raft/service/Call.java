@@ -47,6 +47,9 @@ final class Call<R, T extends @Nullable Object> {
   private long waitedMillis;
   private boolean maybeApplied;
 
+  /** Whether a member took the first attempt, instead of refusing it at once. */
+  private boolean wasAccepted;
+
   /** Proposes the request once. */
   interface Attempt<R> {
     CompletableFuture<Applied<R>> make(RaftNode<Applied<R>> node);
@@ -70,6 +73,7 @@ final class Call<R, T extends @Nullable Object> {
     CompletableFuture<Applied<R>> first = attempt.make(node);
     // Derived from the node's future, so that it too refuses a wait that would deadlock.
     Call<R, T> call = new Call<>(route, retryTime, attempt, answer, first.<T>newIncompleteFuture());
+    call.wasAccepted = !first.isDone();
     call.await(node, first);
     return call.result;
   }
@@ -209,10 +213,12 @@ final class Call<R, T extends @Nullable Object> {
   }
 
   /** A halt may end by a skip at once. If it has just become final, a retry gets that answer. */
-  private static boolean isWorthRetrying(RaftNode<?> node) {
+  private boolean isWorthRetrying(RaftNode<?> node) {
+    // A stall sends only new calls away. An open one may have just waited for its end.
+    boolean isOpen = wasAccepted || retries > 0;
     // The halt first: it may end between the two calls.
     return node.haltScope().filter(scope -> scope != HaltedEntry.Scope.REPLICA).isPresent()
-        || takesCalls(node);
+        || (isOpen ? node.state() == NodeState.RUNNING : takesCalls(node));
   }
 
   /** A stalled member's timers wait for its apply thread, so a pause there might never end. */

@@ -2,8 +2,7 @@
 package dev.balsa.raft.service;
 
 import dev.balsa.raft.node.NanoClock;
-import dev.balsa.raft.node.RaftNode;
-import dev.balsa.raft.node.ReplicaCondition.Limit;
+import dev.balsa.raft.node.RefusedException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
@@ -79,14 +78,8 @@ final class LocalChannel<C, R> implements OrderedSession.Channel<C, Applied<R>> 
    */
   @Override
   public CompletableFuture<?> beforeRetry(Duration pause) {
-    CompletableFuture<RaftNode<Applied<R>>> member = client.member();
-    boolean isStalled =
-        member.isDone()
-            && !member.isCompletedExceptionally()
-            && member.join().condition().has(Limit.APPLY_BEHIND);
-    return isStalled && isIdle()
-        ? CompletableFuture.failedFuture(new IllegalStateException("the member is stalled"))
-        : track(after(pause));
+    RefusedException stalled = isIdle() ? client.refusalIfStalled() : null;
+    return stalled == null ? track(after(pause)) : CompletableFuture.failedFuture(stalled);
   }
 
   private boolean isIdle() {

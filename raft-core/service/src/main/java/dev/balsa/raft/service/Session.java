@@ -122,6 +122,11 @@ public final class Session<C, R> {
     } catch (RejectedException e) {
       return CompletableFuture.failedFuture(e);
     }
+    // One call that is open on a blocked member keeps the window full.
+    RefusedException stalled = isWindowFull() ? client.refusalIfStalled() : null;
+    if (stalled != null) {
+      return CompletableFuture.failedFuture(stalled);
+    }
     OpenCall call;
     synchronized (this) {
       call = new OpenCall(encoded, inFlight.size() + waiting.size());
@@ -144,7 +149,7 @@ public final class Session<C, R> {
     return send(call);
   }
 
-  private boolean isWindowFull() {
+  private synchronized boolean isWindowFull() {
     return !inFlight.isEmpty() && lastSequence + 1 - inFlight.firstKey() >= maxUnacknowledged;
   }
 

@@ -8,6 +8,7 @@ import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.raft.service.Call.Route;
 import dev.balsa.raft.service.RejectedException.Reason;
 import dev.balsa.raft.spi.MachineControl.CheckedEntry;
@@ -339,6 +340,19 @@ public final class TypedClient<C, R> {
     return route == null
         ? Objects.requireNonNull(lookup).get()
         : CompletableFuture.completedFuture(route.current());
+  }
+
+  /** For a call that would wait for the apply thread of a stalled member; otherwise null. */
+  @Nullable RefusedException refusalIfStalled() {
+    CompletableFuture<RaftNode<Applied<R>>> member = Call.guarded(this::member);
+    if (!member.isDone()
+        || member.isCompletedExceptionally()
+        || !member.join().condition().has(Limit.APPLY_BEHIND)) {
+      return null;
+    }
+    String why = "this member's state machine is blocked or far behind; use another member";
+    return new RefusedException(
+        new Refusal(Refusal.Reason.NOT_LEADER, member.join().status().leader(), why));
   }
 
   private static <C> byte[] payload(Codec<C> codec, C command) {

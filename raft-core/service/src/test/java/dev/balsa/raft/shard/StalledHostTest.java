@@ -10,6 +10,7 @@ import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.diagnosis.Readiness;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.RaftException;
+import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedClient;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -64,6 +65,23 @@ class StalledHostTest {
     hosts.heldApplies = 0;
     hosts.runUntil(readiness::isReady);
     assertThat(hosts.await(session.propose(ADD)).value()).isEqualTo(3 * ADD.amount());
+  }
+
+  @Test
+  void aSessionSendsNewCallsAwayAndRetriesTheOpenOne() {
+    long blocked = hosts.begin().leader() % 3 + 1;
+    var client = hosts.on(blocked).client(Hosts.SHARD);
+    hosts.await(client.changeLimits(SessionLimits.DEFAULT.withMaxUnacknowledged(4)));
+    var session = hosts.await(client.openSession());
+
+    hosts.heldApplies = blocked;
+    var open = session.propose(ADD);
+    hosts.run(7_000);
+    for (int i = 0; i < 10; i++) {
+      assertSentAway(session.propose(ADD));
+    }
+    hosts.heldApplies = 0;
+    assertThat(hosts.await(open).value()).isEqualTo(ADD.amount());
   }
 
   @Test
