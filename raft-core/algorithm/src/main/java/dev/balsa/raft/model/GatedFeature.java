@@ -189,6 +189,9 @@ public enum GatedFeature {
   /** A full session table drops only as many rows of expired keys as it must. */
   GRADUAL_KEY_REMOVAL(7),
 
+  /** No member scans its whole session table at a tick, so a large table may tick often too. */
+  FREQUENT_TICKS(7),
+
   /** A JDBC call that was refused on a pool's own thread halts the member, and rejects nothing. */
   SQL_POOL_FAILURES_HALT(7);
 

@@ -47,7 +47,7 @@ final class SessionTableRules {
             : "one caller has used its " + full.percent() + " % share of";
     // A limit that was lowered can be exceeded several times.
     double factor = Math.max(2, Math.floor(2 * full.usedRatio()));
-    if (full.sessions() >= full.maxSessions()) {
+    if ((double) full.sessions() / full.maxSessions() >= Math.min(1, full.usedRatio())) {
       String detail =
           "%s maxSessions=%s; more sessions stay within maxBytes, which is %s MiB of heap"
               .formatted(reached, limits.maxSessions(), mebibytes((double) limits.maxBytes()));

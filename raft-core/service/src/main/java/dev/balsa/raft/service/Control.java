@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class Control implements MachineControl {
+  /** Below what the longest tick leaves of a table that has filled evenly: seven eighths. */
+  private static final int NEARLY_FULL_PERCENT = 85;
+
   private static final byte[] ROW = {SessionRows.CONTROL};
   private static final int ROW_BYTES = Long.BYTES + Integer.BYTES;
   private static final Instant LATEST = Instant.ofEpochMilli(NO_DEADLINE - 1);
@@ -65,6 +68,7 @@ final class Control implements MachineControl {
   private volatile int publishedSessions;
   private volatile long publishedSessionBytes;
   private volatile long publishedLiveBytes;
+  private volatile boolean hasRejectedRecently;
   private volatile @Nullable Holdings publishedHoldings;
   volatile SessionLimits publishedLimits = SessionLimits.DEFAULT;
 
@@ -231,6 +235,7 @@ final class Control implements MachineControl {
     publishedSessions = rows.sessions();
     publishedSessionBytes = rows.bytes();
     publishedLiveBytes = rows.liveBytes();
+    hasRejectedRecently = machine.table.hasRejectedRecently();
     publishedHoldings = rows.holdings;
     publishedLimits = rows.limits;
   }
@@ -305,7 +310,8 @@ final class Control implements MachineControl {
 
   @Override
   public boolean isSessionTableFull() {
-    return sessionTablePercent() >= 100;
+    // Each tick frees a little. A report that ended then would never last long enough for an alert.
+    return sessionTablePercent() >= (hasRejectedRecently ? NEARLY_FULL_PERCENT : 100);
   }
 
   @Override

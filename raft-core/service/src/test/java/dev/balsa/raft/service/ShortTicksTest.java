@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Queue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Many keys expire in small steps, and on time. */
@@ -64,6 +65,26 @@ class ShortTicksTest {
     assertThat(group.machines.get(1L).total()).isEqualTo(4000);
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {100, 50})
+  void aTableStaysFullWhileExpiryAdmitsOnlySomeKeys(int percent) {
+    SessionLimits limits = rows().limits.withMaxBytes(400L * KEY_BYTES * 100 / percent);
+    group.await(group.clientOf(1).changeLimits(limits));
+    clients.add(group.clientOf(1).onBehalfOf(new Session.Owner(1, percent, false)));
+    var table = group.nodes.get(1L).machineControl().orElseThrow();
+    for (int i = 0; i < 1000; i++) {
+      step(i % 2);
+    }
+    long accepted = group.machines.get(1L).total();
+    for (int i = 0; i < 300; i++) {
+      step(2);
+      assertThat(table.isSessionTableFull()).isTrue();
+    }
+    assertThat(group.machines.get(1L).total() - accepted).isBetween(100L, 200L);
+    group.run(Duration.ofSeconds(3));
+    assertThat(table.isSessionTableFull()).isFalse();
+  }
+
   @Test
   void shortTicksAddFewRowsForManyCallers() {
     for (int id = 0; id < 100; id++) {
@@ -75,9 +96,24 @@ class ShortTicksTest {
     assertThat(rows().stampedUntil(SessionRows.KEY_BYTES, Long.MAX_VALUE)).hasSize(100);
   }
 
+  @ParameterizedTest
+  @CsvSource({"0, 1000", "6, 1000", "7, 256"})
+  void aLargeTableTicksLessOftenWhileAnOlderReleaseMayScanIt(int level, int keysPerTick) {
+    TickBudget budget = new TickBudget(() -> level);
+    for (int row = 0; row < 256_000; row++) {
+      budget.count(Math.min(row, 2000), 1);
+    }
+    assertThat(budget.nextStopMillis(1)).isEqualTo(keysPerTick);
+    for (int key = 0; key < keysPerTick; key++) {
+      assertThat(budget.wantsTick()).isFalse();
+      budget.onNewKey();
+    }
+    assertThat(budget.wantsTick()).isTrue();
+  }
+
   @Test
   void aTickCoversMoreRowsWhenMoreKeysArriveBetweenTicks() {
-    TickBudget budget = new TickBudget();
+    TickBudget budget = new TickBudget(() -> 7);
     for (int row = 0; row < 10_000; row++) {
       budget.count(row / 100, 1);
     }
