@@ -5,6 +5,7 @@ import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.raft.service.RejectedException.Reason;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -118,6 +119,12 @@ final class ManagedSession<C, R> {
   }
 
   private CompletableFuture<Applied<R>> admit(TypedClient.Encoded<C> encoded, Duration retryTime) {
+    // The queue moves and times out on the apply thread, so a call in it might never end.
+    if (node.condition().has(Limit.APPLY_BEHIND)) {
+      String why = "this member's state machine is blocked or far behind; use another member";
+      throw new RefusedException(
+          new Refusal(Refusal.Reason.NOT_LEADER, node.status().leader(), why));
+    }
     Command command;
     Runnable armSweep;
     synchronized (this) {

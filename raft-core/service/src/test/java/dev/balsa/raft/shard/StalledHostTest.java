@@ -12,6 +12,7 @@ import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.service.TypedGroup;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -101,6 +102,22 @@ class StalledHostTest {
     hosts.heldApplies = 0;
     hosts.await(chain);
     assertThat(hosts.await(pipelined.propose(ADD)).value()).isEqualTo(5 * ADD.amount());
+  }
+
+  @Test
+  void executeDoesNotQueueBehindTheCallsOfABlockedHost() {
+    long blocked = hosts.begin().leader() % 3 + 1;
+    Leases machine = hosts.await(hosts.on(blocked).read(Hosts.SHARD, each -> each));
+    var handle = TypedGroup.of(hosts.node(blocked), machine);
+    hosts.heldApplies = blocked;
+    var earlier = handle.execute(ADD);
+    hosts.run(7_000);
+    assertSentAway(handle.execute(ADD));
+
+    hosts.heldApplies = 0;
+    hosts.run(2_000);
+    assertSentAway(earlier);
+    assertThat(hosts.await(handle.execute(ADD)).value()).isEqualTo(ADD.amount());
   }
 
   @Test
