@@ -74,7 +74,8 @@ public final class ExpiryBenchmark {
     String address = "127.0.0.1:" + Ports.reserve(1);
     return RaftNode.<Applied<Long>>builder()
         .self(1)
-        .storage(Wal.in(directory))
+        .storage(Wal.in(directory.resolve("log")))
+        .machineDirectory(directory.resolve("machine"))
         .transport(NettyTransport.builder().bind(address).build())
         .stateMachine(usesSqlite ? new InSqlite() : new OnHeap())
         .preset()
