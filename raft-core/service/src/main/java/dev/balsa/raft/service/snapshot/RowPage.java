@@ -84,13 +84,17 @@ final class RowPage extends RowNode {
 
   /** The first row whose key is not below this one, or the count. */
   private int ceiling(byte[] key) {
-    // Unlike a binary search, this lets the CPU fetch the rows in parallel. A change moves them
-    // too.
-    int row = count;
-    while (row > 0 && compareToRow(key, row - 1) <= 0) {
-      row--;
+    int low = 0;
+    int high = count;
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      if (compareToRow(key, middle) > 0) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
     }
-    return row;
+    return low;
   }
 
   private boolean hasKey(int row, byte[] key) {
