@@ -48,6 +48,7 @@ class HashingRaceTest {
           new Hashing(
               context,
               new CheckControl.View(0, 0, state),
+              Long.MAX_VALUE,
               answer -> events.add(answer.stage().name()));
       preemption.runToPoint(hashing::run);
 
