@@ -26,7 +26,7 @@ final class TickBudget {
   private static final int MAX_KEYS = 8192;
 
   /** How many rows an older release may have to scan for each key that a tick covers. */
-  private static final int SCANNED_ROWS_PER_KEY = 256;
+  private static final int SCANNED_ROWS_PER_KEY = 64;
 
   private final IntSupplier featureLevel;
 

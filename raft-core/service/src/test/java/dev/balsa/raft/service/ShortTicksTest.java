@@ -100,7 +100,7 @@ class ShortTicksTest {
   @CsvSource({"0, 1000", "6, 1000", "7, 256"})
   void aLargeTableTicksLessOftenWhileAnOlderReleaseMayScanIt(int level, int keysPerTick) {
     TickBudget budget = new TickBudget(() -> level);
-    for (int row = 0; row < 256_000; row++) {
+    for (int row = 0; row < 64_000; row++) {
       budget.count(Math.min(row, 2000), 1);
     }
     assertThat(budget.nextStopMillis(1)).isEqualTo(keysPerTick);
