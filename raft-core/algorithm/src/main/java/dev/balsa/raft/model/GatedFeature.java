@@ -192,6 +192,9 @@ public enum GatedFeature {
   /** No member scans its whole session table at a tick, so a large table may tick often too. */
   FREQUENT_TICKS(7),
 
+  /** If {@code canonicalState()} returns the snapshot, the state's hash omits the sessions. */
+  SNAPSHOT_HASH_WITHOUT_SESSIONS(7),
+
   /** A JDBC call that was refused on a pool's own thread halts the member, and rejects nothing. */
   SQL_POOL_FAILURES_HALT(7);
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import static dev.balsa.raft.model.GatedFeature.SNAPSHOT_HASH_WITHOUT_SESSIONS;
+
 import dev.balsa.raft.service.snapshot.SnapshotMode;
 import dev.balsa.raft.spi.CheckControl;
 import dev.balsa.raft.spi.CorruptDataException;
@@ -118,11 +120,22 @@ final class Checks implements CheckControl {
       return new View(
           format,
           sessions,
-          machine instanceof Checked checked ? reporting(checked.canonicalState()) : null);
+          machine instanceof Checked checked ? reporting(stateOf(checked)) : null);
     } catch (Exception e) {
       reportCorruption(e);
       throw e;
     }
+  }
+
+  /** With the sessions in its hash, a reworded rejection would count as a different state. */
+  private Snapshot stateOf(Checked checked) throws Exception {
+    Snapshot view = checked.canonicalState();
+    if (view instanceof TypedStateMachine.WithSessions snapshot
+        && SNAPSHOT_HASH_WITHOUT_SESSIONS.isOn(machine.groupSettings().featureLevel())) {
+      snapshot.release();
+      return snapshot.stateAlone();
+    }
+    return view;
   }
 
   @Override

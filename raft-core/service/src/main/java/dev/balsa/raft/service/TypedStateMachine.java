@@ -96,7 +96,12 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
     byte[] header = table.rows.storedHeader();
     int count = table.rows.size();
     int version = control.appliedVersion;
-    return new Snapshot() {
+    return new WithSessions() {
+      @Override
+      public Snapshot stateAlone() {
+        return stream -> SnapshotMode.write(view, stream);
+      }
+
       @Override
       public void writeTo(OutputStream stream) throws IOException {
         DataOutputStream out = Streams.buffered(stream);
@@ -118,6 +123,12 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
         rows.release();
       }
     };
+  }
+
+  /** What {@link #snapshot} returns. */
+  interface WithSessions extends Snapshot {
+    /** Stays valid after {@link #release}. */
+    Snapshot stateAlone();
   }
 
   private Snapshot stateView() {

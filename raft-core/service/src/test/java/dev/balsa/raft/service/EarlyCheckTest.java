@@ -23,12 +23,14 @@ import java.util.List;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The checks that follow new commands, in virtual time with ticks of one second. */
 class EarlyCheckTest {
   record State(long total, String padding) {}
 
-  private final class Machine extends TypedStateMachine<Long, Long, State> implements Total {
+  private class Machine extends TypedStateMachine<Long, Long, State> implements Total {
     private final String rejection = deployedRejection;
     long total;
     String padding = "";
@@ -65,6 +67,13 @@ class EarlyCheckTest {
     protected void restoreState(State state) {
       total = state.total();
       padding = state.padding();
+    }
+  }
+
+  private final class BySnapshot extends Machine implements Checked {
+    @Override
+    public Snapshot canonicalState() {
+      return snapshot();
     }
   }
 
@@ -214,9 +223,10 @@ class EarlyCheckTest {
     assertThat(leader().oddMembers()).containsExactly(3L);
   }
 
-  @Test
-  void aDeployThatRewordsARejectionIsOnlyANotice() throws IOException {
-    start();
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aDeployThatRewordsARejectionIsOnlyANotice(boolean hashesSnapshot) throws IOException {
+    start(null, id -> hashesSnapshot ? new BySnapshot() : new Machine());
     deployedRejection = "the amount must not be negative";
     for (long id : Group.IDS) {
       group.await(group.nodes.get(id).takeSnapshot());
