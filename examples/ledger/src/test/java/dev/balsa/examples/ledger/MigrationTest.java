@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Directories in the old layout. {@code LedgerDataCompatibilityIT} runs the real release. */
+/** Directories in the old layout. {@code LedgerScenario} opens the real release's data. */
 @Tag("slow")
 class MigrationTest {
   @TempDir Path root;

@@ -23,13 +23,13 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /** Calls to one member, without the retries and failovers of a full client. Any thread. */
-final class Client implements AutoCloseable {
+public final class Client implements AutoCloseable {
 
   private static final long PAGE = 2000;
 
   private final ManagedChannel channel;
 
-  Client(String endpoint) {
+  public Client(String endpoint) {
     this(
         NettyChannelBuilder.forTarget(endpoint)
             .usePlaintext()
@@ -42,12 +42,12 @@ final class Client implements AutoCloseable {
   }
 
   /** For calls that have no method here. */
-  ManagedChannel channel() {
+  public ManagedChannel channel() {
     return channel;
   }
 
   /** Whether a linearizable read works, now. */
-  boolean serves() {
+  public boolean serves() {
     try {
       KVGrpc.newBlockingStub(channel).withDeadlineAfter(2, TimeUnit.SECONDS).range(read("health"));
       return true;
@@ -58,7 +58,7 @@ final class Client implements AutoCloseable {
   }
 
   /** Does not wait out the pause that follows a refused connection: the member may be back. */
-  void reconnect() {
+  public void reconnect() {
     channel.resetConnectBackoff();
   }
 
@@ -91,7 +91,7 @@ final class Client implements AutoCloseable {
     return response.getKvsCount() == 0 ? null : response.getKvs(0).getValue().toStringUtf8();
   }
 
-  static RangeRequest read(String key) {
+  public static RangeRequest read(String key) {
     return RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
   }
 

@@ -113,7 +113,7 @@ public final class Cluster extends LocalCluster {
     return members().stream().map(this::client).toList();
   }
 
-  Client client(MemberProcess member) {
+  public Client client(MemberProcess member) {
     return new Client(member.channel());
   }
 
@@ -143,7 +143,7 @@ public final class Cluster extends LocalCluster {
   }
 
   /** Until a linearizable read works on this member. */
-  void awaitServing(MemberProcess member) {
+  public void awaitServing(MemberProcess member) {
     String failure = Member.awaitServing(List.of(member), DEADLINE).get(member);
     if (failure != null) {
       throw new AssertionError(
@@ -174,11 +174,11 @@ public final class Cluster extends LocalCluster {
   }
 
   /** The member that all who answer call their leader, once there is one among those that run. */
-  MemberProcess awaitLeader() {
+  public MemberProcess awaitLeader() {
     return awaitLeader(DEADLINE);
   }
 
-  List<MemberProcess> othersThan(MemberProcess member) {
+  public List<MemberProcess> othersThan(MemberProcess member) {
     return members().stream().filter(each -> each != member).toList();
   }
 

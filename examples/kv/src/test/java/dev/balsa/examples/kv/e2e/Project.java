@@ -14,12 +14,12 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /** The project's own files. */
-final class Project {
+public final class Project {
   private static final Set<String> NOT_OURS = Set.of("target", ".git", "balsa-data", "store");
 
   private Project() {}
 
-  static Path root() {
+  public static Path root() {
     Path directory = Path.of("").toAbsolutePath();
     while (!Files.isDirectory(directory.resolve(".mvn"))) {
       directory = directory.getParent();

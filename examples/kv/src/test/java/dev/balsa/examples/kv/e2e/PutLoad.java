@@ -30,7 +30,7 @@ import java.util.concurrent.atomic.LongAdder;
  * whether or not they keep up; to one that has just failed a little later. Each put has a key of
  * its own, so that what was acknowledged can be looked for one by one.
  */
-final class PutLoad implements AutoCloseable {
+public final class PutLoad implements AutoCloseable {
   private static final AtomicInteger LOADS = new AtomicInteger();
 
   private static final int MOST_OPEN = 30_000;
@@ -71,7 +71,7 @@ final class PutLoad implements AutoCloseable {
     }
   }
 
-  static PutLoad start(Cluster cluster, int putsPerSecond) {
+  public static PutLoad start(Cluster cluster, int putsPerSecond) {
     PutLoad load = new PutLoad(cluster, putsPerSecond);
     load.thread.start();
     return load;
@@ -145,7 +145,7 @@ final class PutLoad implements AutoCloseable {
   }
 
   /** Until this many more puts are acknowledged than when it is called. */
-  void awaitProgress(int puts) {
+  public void awaitProgress(int puts) {
     int goal = acknowledgedCount() + puts;
     await(puts + " more acknowledged puts; so far " + this, () -> acknowledgedCount() >= goal);
   }
@@ -164,7 +164,7 @@ final class PutLoad implements AutoCloseable {
   }
 
   /** Offers no more, and waits until every put was answered one way or the other. */
-  void stop() {
+  public void stop() {
     stopping = true;
     try {
       thread.join();
@@ -178,7 +178,7 @@ final class PutLoad implements AutoCloseable {
    * Every acknowledged put is on every member, at the revision that its answer named, and the
    * members agree on everything, also on what was not acknowledged.
    */
-  void verifyOnEveryMember() {
+  public void verifyOnEveryMember() {
     awaitSameRevision();
     List<SortedMap<String, KeyValue>> states = new ArrayList<>();
     for (MemberProcess member : cluster.members()) {

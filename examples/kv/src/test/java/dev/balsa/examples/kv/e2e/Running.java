@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /** A command that goes on, and what it has said so far. */
-final class Running implements AutoCloseable {
+public final class Running implements AutoCloseable {
 
   private final List<String> command;
   private final Path out;
@@ -32,7 +32,7 @@ final class Running implements AutoCloseable {
     }
   }
 
-  static Running command(String... words) {
+  public static Running command(String... words) {
     return new Running(List.of(words));
   }
 
@@ -43,7 +43,7 @@ final class Running implements AutoCloseable {
     return new Running(command);
   }
 
-  List<String> lines() {
+  public List<String> lines() {
     try {
       return Files.readAllLines(out);
     } catch (IOException e) {
@@ -52,7 +52,7 @@ final class Running implements AutoCloseable {
   }
 
   /** Waits until what it has said is as wanted. */
-  List<String> await(Predicate<List<String>> isEnough) {
+  public List<String> await(Predicate<List<String>> isEnough) {
     return awaitValue(this::lines, isEnough);
   }
 

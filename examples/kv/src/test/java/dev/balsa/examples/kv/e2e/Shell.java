@@ -16,19 +16,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /** Runs commands as a person at a terminal would, each bounded in time. */
-final class Shell {
+public final class Shell {
   private static final Duration LIMIT = Duration.ofSeconds(150);
 
   private Shell() {}
 
   /** What a command has left behind. */
-  record Output(List<String> command, int exit, String out, String err) {
-    Output succeeds() {
+  public record Output(List<String> command, int exit, String out, String err) {
+    public Output succeeds() {
       assertThat(exit).as("exit status of %s", this).isZero();
       return this;
     }
 
-    Output fails(int status) {
+    public Output fails(int status) {
       assertThat(exit).as("exit status of %s", this).isEqualTo(status);
       return this;
     }
@@ -50,7 +50,7 @@ final class Shell {
     return word.length() <= 200 ? word : word.substring(0, 80) + "...";
   }
 
-  static Output run(String... command) {
+  public static Output run(String... command) {
     return in(Path.of(""), command);
   }
 

@@ -52,7 +52,7 @@ public final class StoredLog {
   }
 
   /** The index of the newest snapshot file, or 0. The member may be running. */
-  static long snapshotIndex(MemberProcess member) {
+  public static long snapshotIndex(MemberProcess member) {
     return snapshotIndex(member.dataDirectory());
   }
 
@@ -71,7 +71,7 @@ public final class StoredLog {
   }
 
   /** The index at which the log of a stopped member begins. */
-  static long firstIndex(MemberProcess member) throws IOException {
+  public static long firstIndex(MemberProcess member) throws IOException {
     return new LogInspector(WalConfig.of(member.dataDirectory()))
         .inspect()
         .groups()

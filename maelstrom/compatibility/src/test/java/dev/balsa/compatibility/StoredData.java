@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.compatibility;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.examples.kv.e2e.Cluster;
+import dev.balsa.examples.kv.e2e.Project;
+import dev.balsa.examples.kv.e2e.Shell;
+import io.etcd.jetcd.KV;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** The archives in {@code releases}: what each release has left behind in each scenario. */
+enum StoredData {
+  LOG(0),
+  KV(0),
+  SERVICE(1),
+  LEDGER(1),
+  SHARDS(2),
+  FENCE(4),
+  SERVER(6);
+
+  /** Text logs, which name paths, and the native library that the ledger unpacks. */
+  private static final Pattern LEFT_OUT =
+      Pattern.compile("LOG(\\.old.*)?|.*\\.(out|trace\\.db)|librocksdb.*");
+
+  private final int firstLevel;
+
+  StoredData(int firstLevel) {
+    this.firstLevel = firstLevel;
+  }
+
+  /** Writes a release's archives. Arguments: {@code COMMIT [SCENARIO...]}. */
+  public static void main(String[] arguments) throws Exception {
+    Build release =
+        Build.releases().stream()
+            .filter(each -> each.commit().equals(arguments[0]))
+            .findAny()
+            .orElseThrow(
+                () -> new IllegalArgumentException("add " + arguments[0] + " to Build.java"));
+    List<String> chosen = List.of(arguments).subList(1, arguments.length);
+    assertThat(of(release).stream().map(StoredData::toString))
+        .as("scenarios of %s", release)
+        .containsAll(chosen);
+    for (StoredData data : of(release)) {
+      if (chosen.isEmpty() || chosen.contains(data.toString())) {
+        data.store(release);
+      }
+    }
+  }
+
+  static List<StoredData> of(Build release) {
+    return Stream.of(values()).filter(data -> data.firstLevel <= release.featureLevel()).toList();
+  }
+
+  Scenario scenario(Build release, Path home, StoredPorts ports) throws IOException {
+    return switch (this) {
+      case LOG -> new LogScenario(release, home);
+      case KV -> new KvScenario(home, ports.addresses(3));
+      case SERVICE -> new ServiceScenario(release, home, ports.addresses(1));
+      case LEDGER -> new LedgerScenario(home, ports.addresses(2));
+      case SHARDS -> new ShardScenario(release, home, ports.addresses(4));
+      case FENCE -> new FenceScenario(release, home, ports.addresses(2));
+      case SERVER -> new ServerScenario(release, home, ports.addresses(2));
+    };
+  }
+
+  boolean hasTypedEntries() {
+    return this != LOG && this != KV;
+  }
+
+  void unpack(Build release, Path home) throws IOException {
+    assertThat(archive(release)).as("run '.ci/compatibility store %s'", release.commit()).exists();
+    Files.createDirectories(home);
+    Shell.run("tar", "-xJf", archive(release).toString(), "-C", home.toString()).succeeds();
+  }
+
+  private Path archive(Build release) {
+    return Build.ownFile("releases").resolve(release.commit()).resolve(this + ".tar.xz");
+  }
+
+  private void store(Build release) throws Exception {
+    Path home = Files.createTempDirectory(Build.ownFile("target"), "stored-");
+    try (StoredPorts ports = new StoredPorts(release);
+        Scenario scenario = scenario(release, home, ports)) {
+      scenario.fill(release, 1);
+    }
+    removeLocalFiles(home);
+    Path archive = archive(release);
+    Files.createDirectories(archive.getParent());
+    Shell.run(
+            "tar",
+            "-cJf",
+            archive.toString(),
+            "--sort=name",
+            "--owner=0",
+            "--group=0",
+            "--numeric-owner",
+            "--mtime=2026-01-01",
+            "-C",
+            home.toString(),
+            ".")
+        .succeeds();
+    Cluster.deleteTree(home);
+    System.out.println(Project.root().relativize(archive) + ": " + Files.size(archive) + " bytes");
+  }
+
+  private static void removeLocalFiles(Path home) throws IOException {
+    try (Stream<Path> files = Files.walk(home)) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        if (LEFT_OUT.matcher(file.getFileName().toString()).matches()) {
+          Files.delete(file);
+        } else {
+          boolean hasPath = Files.readString(file, ISO_8859_1).contains(Project.root().toString());
+          assertThat(hasPath).as("whether %s names a path of this machine", file).isFalse();
+        }
+      }
+    }
+  }
+
+  @Override
+  public String toString() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+}

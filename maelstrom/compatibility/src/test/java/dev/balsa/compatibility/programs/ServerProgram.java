@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.compatibility.programs;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.TypedGroup;
+import dev.balsa.remote.Protocol;
+import dev.balsa.server.BalsaServer;
+import dev.balsa.server.settings.Setting;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.PrintStream;
+import java.util.Arrays;
+import java.util.concurrent.CompletionException;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A {@link MemoryTotal} on {@code balsa-server}. It may use only the API of 7e802c14.
+ *
+ * <p>Arguments: {@code serve DIR ID MEMBER...}. It answers each line of its input with one line.
+ */
+public final class ServerProgram {
+  private final BalsaServer<Amount, Long, MemoryTotal> server;
+
+  private ServerProgram(BalsaServer<Amount, Long, MemoryTotal> server) {
+    this.server = server;
+  }
+
+  public static void main(String[] arguments) throws IOException {
+    run(arguments, System.in, System.out);
+  }
+
+  /** Answers the requests of the input, until it ends. */
+  public static void run(String[] arguments, InputStream in, PrintStream out) throws IOException {
+    String[] flags = {
+      "--data-dir=" + arguments[1],
+      "--id=" + arguments[2],
+      "--members=" + String.join(",", Arrays.copyOfRange(arguments, 3, arguments.length)),
+      "--remote.bind=127.0.0.1:0",
+      "--management.bind=127.0.0.1:0",
+      "--metrics.per-group=true",
+      "--metrics.per-peer=true",
+      "--wal.segment-bytes=1MB"
+    };
+    Protocol<Amount, Long, Long, Amount> protocol =
+        new Protocol<>(Amount.CODEC, Codec.LONG, Codec.LONG, Amount.CODEC);
+    try (var server =
+        BalsaServer.of(protocol, new MemoryTotal(), (machine, query) -> machine.state())
+            .start(flags)) {
+      ServerProgram program = new ServerProgram(server);
+      BufferedReader input = new BufferedReader(new InputStreamReader(in, UTF_8));
+      for (String line = input.readLine(); line != null; line = input.readLine()) {
+        try {
+          out.println(program.answer(line.split(" ", -1)));
+        } catch (CompletionException e) {
+          out.println(ServiceProgram.RETRY + e.getCause().toString().replace('\n', ' '));
+        }
+      }
+    }
+  }
+
+  private Object answer(String[] words) {
+    TypedGroup<Amount, Long, MemoryTotal> group = server.group();
+    return switch (words[0]) {
+      case "groups" -> group.node().host().storedGroups();
+      case "level" -> group.node().status().membership().featureLevel();
+      case "installed" -> group.node().metrics().snapshotsInstalled.value();
+      case "add-once" -> ServiceProgram.receipt(group.proposeOnce(words[1], Amount.of(1)));
+      case "read" -> group.read(MemoryTotal::state).join().describe();
+      case "snapshot" -> group.node().takeSnapshot().join();
+      case "management" -> server.managementAddress();
+      case "settings" ->
+          Stream.of(Setting.values()).map(Setting::property).collect(Collectors.joining(" "));
+      default -> throw new IllegalArgumentException("unknown request " + words[0]);
+    };
+  }
+}
