@@ -48,7 +48,7 @@ class HashingRaceTest {
           new Hashing(
               context,
               new CheckControl.View(0, 0, state),
-              Long.MAX_VALUE,
+              /* viewNanos= */ 0,
               answer -> events.add(answer.stage().name()));
       preemption.runToPoint(hashing::run);
 
