@@ -8,6 +8,7 @@ import dev.balsa.raft.contract.MemoryNetwork;
 import dev.balsa.raft.contract.MemoryTransport;
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.TestCluster;
@@ -21,6 +22,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Members 1 to 3 on the test's thread and a manual clock, with their logs in memory. */
@@ -30,13 +32,24 @@ public final class ManualCluster<R> implements AutoCloseable {
   private final Map<Long, RaftHost> hosts = new TreeMap<>();
   private final Map<Long, RaftNode<Applied<R>>> nodes = new TreeMap<>();
   private final Path root;
+  private final Consumer<NodeOptions.Builder> changes;
   private long nanos;
   private boolean repairs;
 
   /** Starts the members. */
   public ManualCluster(Path root, Supplier<? extends StateMachine<Applied<R>>> machines)
       throws IOException {
+    this(root, machines, options -> {});
+  }
+
+  /** Starts the members with changed options. */
+  public ManualCluster(
+      Path root,
+      Supplier<? extends StateMachine<Applied<R>>> machines,
+      Consumer<NodeOptions.Builder> changes)
+      throws IOException {
     this.root = root;
+    this.changes = changes;
     for (long id = 1; id <= 3; id++) {
       logs.put(id, TestCluster.disk(id, id * 100));
       start(id, machines.get());
@@ -52,7 +65,7 @@ public final class ManualCluster<R> implements AutoCloseable {
             .storage(logs.get(id))
             .transport(transport)
             .machineDirectory(root.resolve("member-" + id))
-            .options(options -> options.trailingEntries(0).repair(repairs))
+            .options(options -> changes.accept(options.trailingEntries(0).repair(repairs)))
             .build();
     Members members = Members.of(Map.of(1L, "m1", 2L, "m2", 3L, "m3")).withPriority(1, 1);
     nodes.put(id, host.group(1, machine, members));
