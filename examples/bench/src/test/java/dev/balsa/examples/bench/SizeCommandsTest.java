@@ -115,6 +115,8 @@ class SizeCommandsTest {
     assertThat(run("expiry", "--dir=" + directory, "--keys=5000")).as(err.toString()).isZero();
     assertThat(after("keyed commands per second")).isPositive();
     assertThat(after("slowest command with an empty table, ms")).isPositive();
+    assertThat(after("worst period while keys expire, ms"))
+        .isGreaterThanOrEqualTo(after("slowest command while keys expire, ms"));
     assertThat(directory).isEmptyDirectory();
   }
 

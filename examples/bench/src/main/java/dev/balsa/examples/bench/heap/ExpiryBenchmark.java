@@ -14,6 +14,7 @@ import dev.balsa.raft.service.Session;
 import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.wal.Wal;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -49,7 +50,8 @@ public final class ExpiryBenchmark {
   /** Adds the figures. The members write below the directory. */
   public void run(Path directory) throws IOException, InterruptedException {
     Duration filling;
-    try (RaftNode<Applied<Long>> node = start(directory.resolve("full"))) {
+    StateMachine<Applied<Long>> machine = newMachine();
+    try (RaftNode<Applied<Long>> node = start(directory.resolve("full"), machine)) {
       TypedClient<Long, Long> client = TypedClient.of(Codec.LONG, node);
       Session<Long, Long> session = client.openSession().join();
       send(keys / 2, () -> session.propose(1L));
@@ -61,23 +63,36 @@ public final class ExpiryBenchmark {
         send(keys, () -> keyed(client)); // until the rows of expired keys go too
         measureRate("keyed commands", () -> keyed(client));
       }
+      addLiveBytes("before the timed periods", machine);
       measureSlowest("while keys expire", client, filling);
+      addLiveBytes("after them", machine);
     }
-    try (RaftNode<Applied<Long>> node = start(directory.resolve("empty"))) {
+    try (RaftNode<Applied<Long>> node = start(directory.resolve("empty"), newMachine())) {
       TypedClient<Long, Long> client = TypedClient.of(Codec.LONG, node);
       keyed(client).join();
       measureSlowest("with an empty table", client, filling);
     }
   }
 
-  private RaftNode<Applied<Long>> start(Path directory) throws IOException {
+  /** Shows whether the table was still full when the timing began, and whether expiry kept up. */
+  private void addLiveBytes(String when, StateMachine<?> machine) {
+    long bytes = machine.machineControl().orElseThrow().liveSessionBytes();
+    figures.add("live rows " + when + ", MB", keys, bytes / 1e6);
+  }
+
+  private StateMachine<Applied<Long>> newMachine() {
+    return usesSqlite ? new InSqlite() : new OnHeap();
+  }
+
+  private RaftNode<Applied<Long>> start(Path directory, StateMachine<Applied<Long>> machine)
+      throws IOException {
     String address = "127.0.0.1:" + Ports.reserve(1);
     return RaftNode.<Applied<Long>>builder()
         .self(1)
         .storage(Wal.in(directory.resolve("log")))
         .machineDirectory(directory.resolve("machine"))
         .transport(NettyTransport.builder().bind(address).build())
-        .stateMachine(usesSqlite ? new InSqlite() : new OnHeap())
+        .stateMachine(machine)
         .preset()
         .options(options -> options.entryCacheBytes(4 << 20))
         .bootstrap(Members.of("1=" + address))
@@ -114,16 +129,18 @@ public final class ExpiryBenchmark {
   }
 
   private void measureRate(String name, Supplier<CompletableFuture<?>> call) {
+    int count = Math.max(1, keys / 4);
     long cpuNanos = Usage.cpuNanosOfThreads("");
     long start = System.nanoTime();
-    send(keys, call);
-    figures.add(name + " per second", keys, keys * 1e9 / (double) (System.nanoTime() - start));
+    send(count, call);
+    figures.add(name + " per second", keys, count * 1e9 / (double) (System.nanoTime() - start));
     double cpuMicros = (Usage.cpuNanosOfThreads("") - cpuNanos) / 1e3;
-    figures.add(name + ", CPU of each, us", keys, cpuMicros / keys);
+    figures.add(name + ", CPU of each, us", keys, cpuMicros / count);
   }
 
   private void measureSlowest(String when, TypedClient<Long, Long> client, Duration time)
       throws InterruptedException {
+    long worst = 0;
     for (int period = 0; period < PERIODS; period++) {
       long slowest = 0;
       long end = System.nanoTime() + time.toNanos() / PERIODS;
@@ -133,7 +150,10 @@ public final class ExpiryBenchmark {
         Thread.sleep(2);
       }
       figures.add("slowest command " + when + ", ms", keys, slowest / 1e6);
+      worst = Math.max(worst, slowest);
     }
+    // The median of the periods would hide a single long stall.
+    figures.add("worst period " + when + ", ms", keys, worst / 1e6);
   }
 
   private static final class OnHeap extends TypedStateMachine<Long, Long, Long> {
