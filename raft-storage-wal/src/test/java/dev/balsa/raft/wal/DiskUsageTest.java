@@ -272,6 +272,14 @@ class DiskUsageTest {
   }
 
   @Test
+  void reportsTheFreeSpaceOfItsDisk() throws IOException {
+    try (Wal wal = Wal.openOrFormat(config, 5, 1, new Random(3))) {
+      disk.limitCapacity(disk.usedBytes() + 12_345);
+      assertThat(wal.freeBytes()).isEqualTo(12_345);
+    }
+  }
+
+  @Test
   @Tag("W16")
   void itRecoversWhenSomethingElseHasFilledTheDiskForAWhile() throws IOException {
     stateBytes = 200_000;
