@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -184,16 +185,27 @@ class ShardedSimulationTest {
 
   @Test
   void findsADeadlineThatStaysDue() {
+    LeaseService service =
+        new LeaseService() {
+          @Override
+          public Leases machine(long shard) {
+            return new Leases(Leases.COMMANDS) {
+              @Override
+              public Optional<Instant> nextDeadline() {
+                return state.expired() == 0 ? super.nextDeadline() : Optional.of(Instant.EPOCH);
+              }
+            };
+          }
+
+          // A read is checked against the reported deadline, and could fail on the wrong one first.
+          @Override
+          public Optional<Function<Leases, Long>> query(Leases.Command command) {
+            return Optional.empty();
+          }
+        };
+
     assertFinds(
-        with(() ->
-                new Leases(Leases.COMMANDS) {
-                  @Override
-                  public Optional<Instant> nextDeadline() {
-                    return state.expired() == 0 ? super.nextDeadline() : Optional.of(Instant.EPOCH);
-                  }
-                })
-            .shards(1)
-            .duration(Duration.ofSeconds(1)),
+        ShardedSimulation.of(service).shards(1).duration(Duration.ofSeconds(1)),
         "a deadline is overdue");
   }
 
