@@ -846,6 +846,30 @@
         <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
       </properties>
     </profile>
+    <!-- .ci/run measures each test class with a listener; see .ci/costs.sh. -->
+    <profile>
+      <id>test-listener</id>
+      <activation>
+        <property>
+          <name>env.BALSA_TEST_LISTENER</name>
+        </property>
+      </activation>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-surefire-plugin</artifactId>
+              <configuration>
+                <additionalClasspathElements>
+                  <element>${env.BALSA_TEST_LISTENER}</element>
+                </additionalClasspathElements>
+              </configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
+    </profile>
     <!-- JVMs on other systems do not know this option. -->
     <profile>
       <id>linux</id>

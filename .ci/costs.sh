@@ -29,10 +29,8 @@ install_test_listener() {
   echo dev.balsa.raft.ci.TestCpuListener >"$listener/META-INF/services/org.junit.platform.launcher.TestExecutionListener"
 }
 
-# measure_tests COMMAND...: records the CPU time of each test class that the command runs with Maven or .ci/compatibility.
-measure_tests() {
-  BALSA_TEST_LISTENER=$costs/listener MAVEN_OPTS="$MAVEN_OPTS -Dmaven.test.additionalClasspath=$costs/listener" "$@"
-}
+# measure_tests COMMAND...: records the CPU time of each test class that it runs. pom.xml and .ci/compatibility read the variable.
+measure_tests() { BALSA_TEST_LISTENER=$costs/listener "$@"; }
 
 report_costs() {
   printf '\n%7s %7s  %s\n' 'CPU s' 'wall s' stage

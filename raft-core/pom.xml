@@ -20,8 +20,6 @@
     <release.skip>false</release.skip>
     <test.compiler>${quick.compiler}</test.compiler>
     <gathered.sources>${project.build.directory}/generated-sources/gathered</gathered.sources>
-    <!-- .ci/run sets this, to add its test listener. -->
-    <maven.test.additionalClasspath>${project.build.testOutputDirectory}</maven.test.additionalClasspath>
   </properties>
 
   <dependencies>
@@ -125,11 +123,10 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- PlantedChangesTest runs the parts' tests against injected bugs. -->
-          <additionalClasspathElements>
+          <additionalClasspathElements combine.children="append">
             <element>${project.basedir}/algorithm/target/test-classes</element>
             <element>${project.basedir}/host/target/test-classes</element>
             <element>${project.basedir}/service/target/test-classes</element>
-            <element>${maven.test.additionalClasspath}</element>
           </additionalClasspathElements>
         </configuration>
       </plugin>
