@@ -147,9 +147,10 @@
               <goal>test-jar</goal>
             </goals>
             <configuration>
-              <testClassesDirectory>${project.build.outputDirectory}</testClassesDirectory>
+              <!-- The same files as below. That execution would take a newer jar without them as up to date. -->
               <includes>
-                <include>META-INF/LICENSE</include>
+                <include>**/Test*.class</include>
+                <include>**/ResumingServer.class</include>
               </includes>
             </configuration>
           </execution>
