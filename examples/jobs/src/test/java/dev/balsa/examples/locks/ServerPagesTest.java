@@ -68,6 +68,11 @@ class ServerPagesTest {
       assertEquals(token, locks.read(machine -> machine.holder("printer")).get());
     }
 
+    // The starter repeats this key.
+    try (var server = BalsaServer.of(new Locks()).start(settings)) {
+      server.group().proposeOnce("job-1", new Acquire("eve", "plotter", 600)).get();
+    }
+
     long scanner;
     try (var application =
         SpringApplication.run(
@@ -83,8 +88,8 @@ class ServerPagesTest {
       LockController controller = application.getBean(LockController.class);
       awaitSettled(List.of(controller.locks().node()));
       assertEquals(
-          controller.holder("printer"),
-          controller.acquire("job-1", new Acquire("ann", "printer", 600)));
+          controller.holder("plotter"),
+          controller.acquire("job-1", new Acquire("eve", "plotter", 600)));
       scanner = controller.acquire("job-2", new Acquire("bob", "scanner", 600));
     }
 
