@@ -182,7 +182,11 @@ class MonitoringTest {
     promtool(
         List.of(
             scenario(healthy, Map.of(), alerts("pending|firing")),
-            scenario(withAbsentHost, Map.of(), alerts("firing", "BalsaMemberMissing"))));
+            // The host founded alone, and its cluster has now grown.
+            scenario(
+                withAbsentHost,
+                Map.of(),
+                alerts("firing", "BalsaMemberMissing", "BalsaSoleFounderAtRisk"))));
   }
 
   @Test
