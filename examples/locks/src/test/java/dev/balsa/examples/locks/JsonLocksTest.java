@@ -94,7 +94,8 @@ class JsonLocksTest {
     long token = server.group().proposeOnce("first", ACQUIRE).get().value();
     assertThat(result).isEqualTo("\"" + token + "\"");
 
-    String page = Files.readString(Path.of("../../docs/3-build/other-languages.md")).replace("\r", "");
+    String page =
+        Files.readString(Path.of("../../docs/3-build/other-languages.md")).replace("\r", "");
     int start = page.indexOf("grpcurl -plaintext");
     String query = page.substring(start, page.indexOf("```", start));
     assertThat(query).contains("127.0.0.1:7201");
