@@ -94,7 +94,7 @@ final class Links {
     return broken;
   }
 
-  private static boolean resolves(Path directory, String target) throws IOException {
+  static boolean resolves(Path directory, String target) throws IOException {
     String[] pathAndAnchor = target.split("#", 2);
     Path file = directory.resolve(pathAndAnchor[0]);
     boolean hasAnchor = pathAndAnchor.length == 2 && pathAndAnchor[0].endsWith(".md");

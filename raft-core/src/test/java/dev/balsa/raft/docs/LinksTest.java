@@ -7,6 +7,7 @@ import dev.balsa.raft.planted.ScenarioTags;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -14,6 +15,22 @@ class LinksTest {
   @Test
   void everyLinkAnchorAndPagePathInTheRepositoryResolves() throws IOException {
     assertThat(String.join("\n", Links.broken(ScenarioTags.root()))).as("broken links").isEmpty();
+  }
+
+  @Test
+  void everySectionThatAReleaseNamesInAnAlertOrMessageStillExists() throws IOException {
+    Path root = ScenarioTags.root();
+    List<String> links =
+        Files.readAllLines(root.resolve("raft-core/src/test/resources/released-links.txt")).stream()
+            .filter(line -> !line.startsWith("#"))
+            .toList();
+    assertThat(links)
+        .isNotEmpty()
+        .allSatisfy(
+            link ->
+                assertThat(Links.resolves(root, link))
+                    .as("a release names %s, so keep that page and heading", link)
+                    .isTrue());
   }
 
   @Test
