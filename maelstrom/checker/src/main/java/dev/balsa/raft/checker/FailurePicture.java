@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Function;
 
@@ -17,6 +18,42 @@ import java.util.function.Function;
  * order that was found, and the operation that has no place in it.
  */
 public final class FailurePicture {
+  /**
+   * A period in the life of the system under test, drawn below the operations. Times are in
+   * nanoseconds, on the clock of the history's {@link Moment}s. Immutable.
+   *
+   * @param row the name of its row, such as "member 1", in plain text; rows are sorted by name
+   * @param kind decides its color
+   * @param label plain text
+   * @param fromNanos when it began
+   * @param toNanos when it ended; {@link Long#MAX_VALUE} if it has not
+   */
+  public record Span(String row, Kind kind, String label, long fromNanos, long toNanos) {
+    /** What a span shows. */
+    public enum Kind {
+      /** A member regards itself as the leader. */
+      LEADER,
+      /** A member has crashed or stopped. */
+      DOWN,
+      /** A member's process is paused. */
+      PAUSED,
+      /** Links between members are cut. */
+      PARTITION
+    }
+
+    /** Throws {@link IllegalArgumentException} if the span ends before it begins. */
+    public Span {
+      Objects.requireNonNull(row, "row");
+      Objects.requireNonNull(kind, "kind");
+      Objects.requireNonNull(label, "label");
+      if (toNanos < fromNanos) {
+        throw new IllegalArgumentException(
+            "toNanos must be at least fromNanos (fromNanos=%s, toNanos=%s)"
+                .formatted(fromNanos, toNanos));
+      }
+    }
+  }
+
   /** How many operations of the order are shown; what comes earlier is told by its state. */
   private static final int SHOWN = 60;
 
@@ -48,7 +85,12 @@ public final class FailurePicture {
   /** The page's HTML, with bars labeled by {@code label}. Labels are plain text. */
   public static <I, O> String html(
       Failure<?, I, O> failure, Function<Operation<I, O>, String> label) {
-    return page(failure, 0, label);
+    return page(failure, 0, label, List.of());
+  }
+
+  /** The page's HTML, with those of the spans that overlap the operations that it shows. */
+  public static String htmlWithSpans(Failure<?, ?, ?> failure, List<Span> spans) {
+    return page(failure, 0, one -> one.input() + result(one), spans);
   }
 
   /**
@@ -73,11 +115,14 @@ public final class FailurePicture {
       Budget budget,
       Function<Operation<I, O>, String> label) {
     Failure<S, I, O> shrunk = Shrinker.shrink(model, failure, budget);
-    return page(shrunk, failure.operations().size() - shrunk.operations().size(), label);
+    return page(shrunk, failure.operations().size() - shrunk.operations().size(), label, List.of());
   }
 
   private static <I, O> String page(
-      Failure<?, I, O> failure, int removed, Function<Operation<I, O>, String> label) {
+      Failure<?, I, O> failure,
+      int removed,
+      Function<Operation<I, O>, String> label,
+      List<Span> spans) {
     FailurePicture picture = new FailurePicture(failure);
     Map<Integer, String> labels = new HashMap<>();
     failure
@@ -97,8 +142,7 @@ public final class FailurePicture {
     return template()
         .replace("{title}", "No place for " + escape(blocked))
         .replace("{introduction}", picture.introduction(removed))
-        .replace(
-            "{drawing}", new FailureDrawing(failure, order(picture), picture.hidden, labels).svg())
+        .replace("{drawing}", new FailureDrawing(failure, order(picture), spans, labels).svg())
         .replace("{next}", picture.nextTable())
         .replace("{order}", picture.orderTable());
   }
@@ -175,13 +219,13 @@ public final class FailurePicture {
     if (order.isEmpty()) {
       return "<p>No operation can come first.</p>";
     }
-    StringBuilder text = new StringBuilder("<table><tr><th></th><th>operation</th>");
+    StringBuilder text = new StringBuilder("<table><tr><th>operation</th>");
     text.append("<th>process</th><th>asked for</th><th>was told</th><th>state after it</th></tr>");
     for (int i = order.size() - 1; i >= 0; i--) {
       Failure.Placed<?, ?, ?> placed = order.get(i);
       Operation<?, ?> one = placed.operation();
-      text.append("<tr data-op=\"").append(one.id()).append("\"><td class=\"soft\">");
-      text.append(hidden + i + 1).append("</td><td>#").append(one.id()).append("</td><td>");
+      text.append("<tr data-op=\"").append(one.id()).append("\"><td>#");
+      text.append(one.id()).append("</td><td>");
       text.append(one.process());
       cell(text, one.input());
       cell(text, one.outcome() == Outcome.OK ? one.output() : "nothing");

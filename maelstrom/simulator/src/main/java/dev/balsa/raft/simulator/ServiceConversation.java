@@ -13,6 +13,7 @@ import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict.Violation;
 import dev.balsa.raft.simulator.client.Rejection;
+import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.coverage.Check;
 import dev.balsa.raft.simulator.service.Conversation;
 import dev.balsa.raft.simulator.service.Instance;
@@ -43,6 +44,7 @@ final class ServiceConversation<M extends StateMachine<R>, R, I, O> implements C
   private final Service<M, R, I, O> service;
   private final Budget explanation;
   private final Recorder<I, Object> recorder = new Recorder<>();
+  private final ClusterSpans cluster = new ClusterSpans();
 
   /** What a command's bytes mean. */
   private final Map<ByteBuffer, I> inputs = new LinkedHashMap<>();
@@ -58,6 +60,11 @@ final class ServiceConversation<M extends StateMachine<R>, R, I, O> implements C
   ServiceConversation(Service<M, R, I, O> service, Budget explanation) {
     this.explanation = explanation;
     this.service = service;
+  }
+
+  /** Records the faults and leaders for the picture. Call it before the members start. */
+  void watch(World<?> world) {
+    cluster.watch(world.trace(), world.network(), world.scheduler()::now);
   }
 
   @Override
@@ -208,7 +215,8 @@ final class ServiceConversation<M extends StateMachine<R>, R, I, O> implements C
     String hint =
         unchecked == 0 ? "" : "if the rejections are right, predict them with a RejectingModel";
     Violation violation = new Violation(Property.LINEARIZABILITY, report.failure() + hint);
-    return new Judgement(violation, FailurePicture.html(report.failure()), false, unchecked);
+    String picture = FailurePicture.htmlWithSpans(report.failure(), cluster.spans());
+    return new Judgement(violation, picture, false, unchecked);
   }
 
   private List<I> log(SortedMap<Long, byte[]> commands) {

@@ -312,6 +312,9 @@ public final class Simulation<R> {
     if (lines != null) {
       world.trace().tell(lines);
     }
+    if (conversation instanceof ServiceConversation<?, ?, ?, ?> modeled) {
+      modeled.watch(world);
+    }
     Nemesis nemesis = new Nemesis(world, strikes);
     Machines<R> machines = world.machines();
     try (machines) {

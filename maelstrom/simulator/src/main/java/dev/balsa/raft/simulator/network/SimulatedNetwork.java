@@ -111,6 +111,7 @@ public final class SimulatedNetwork {
 
   private boolean hasSlowTransfers;
   private BiPredicate<Message, Frame> filter;
+  private Runnable onCutsChanged = () -> {};
 
   /** The members that send nothing and close nothing. */
   private final BitSet silent = new BitSet();
@@ -192,12 +193,33 @@ public final class SimulatedNetwork {
   public void cut(long from, long to) {
     wire(from, to).cuts++;
     wire(from, to).changes++;
+    onCutsChanged.run();
   }
 
   /** Takes back one cut. */
   public void mend(long from, long to) {
     wire(from, to).cuts--;
     wire(from, to).changes++;
+    onCutsChanged.run();
+  }
+
+  /** Runs the action after each {@link #cut} and {@link #mend}. */
+  public void onCutsChanged(Runnable action) {
+    onCutsChanged = action;
+  }
+
+  /** The links that are cut, such as "m1↔m2 m3→m1"; empty if there is none. */
+  public String describeCuts() {
+    List<String> links = new ArrayList<>();
+    for (int from = 1; from < wires.length; from++) {
+      for (int to = 1; to < wires.length; to++) {
+        boolean isBothWays = wire(to, from).cuts > 0;
+        if (wire(from, to).cuts > 0 && (from < to || !isBothWays)) {
+          links.add("m" + from + (isBothWays ? "↔m" : "→m") + to);
+        }
+      }
+    }
+    return String.join(" ", links);
   }
 
   /** Ends the connections between these two: what is on its way is lost. */

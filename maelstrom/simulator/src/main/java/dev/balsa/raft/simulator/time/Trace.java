@@ -77,6 +77,16 @@ public final class Trace {
     observer = newObserver;
   }
 
+  /** Adds an observer, which sees each event before the present one can react to it. */
+  public void alsoObserve(Observer first) {
+    Observer second = observer;
+    observer =
+        (what, member, detail) -> {
+          first.on(what, member, detail);
+          second.on(what, member, detail);
+        };
+  }
+
   /** From now on each event is told to somebody as well. */
   public void tell(Consumer<String> newReader) {
     reader = newReader;
