@@ -32,6 +32,9 @@ import org.junit.jupiter.api.io.TempDir;
  * ledger/Shard.java -->}. Each is a file that the build compiles, or another page with a program.
  * To add a snippet, write it in a test, paste it into the page, and name the test there.
  *
+ * <p>A page that names a Kotlin file has its Kotlin blocks checked too. {@code .ci/kotlin} compiles
+ * those files.
+ *
  * <p>The blocks of {@link #RECIPE} are JUnit classes, which {@code .ci/release check} runs.
  */
 class SnippetsTest {
@@ -141,6 +144,7 @@ class SnippetsTest {
         sources.addAll(files(Page.ROOT.resolve(module.group(1)).resolve(folder), ".java"));
       }
     }
+    sources.addAll(files(Page.ROOT.resolve("examples/kotlin/src"), ".kt"));
     return sources;
   }
 

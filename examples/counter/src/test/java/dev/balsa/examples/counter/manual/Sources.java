@@ -45,8 +45,11 @@ final class Sources {
     List<Path> allowed = new ArrayList<>(named);
     all.stream().filter(Page.ROOT.resolve(page.path())::equals).forEach(allowed::add);
     List<Path> unused = new ArrayList<>(named);
+    // On other pages, a Kotlin block is a Gradle script.
+    boolean quotesKotlin = named.stream().anyMatch(path -> path.toString().endsWith(".kt"));
+    List<String> languages = quotesKotlin ? List.of("java", "kotlin") : List.of("java");
     for (Block block : page.blocks()) {
-      if (block.language().equals("java") && !block.isProgram()) {
+      if (languages.contains(block.language()) && !block.isProgram()) {
         List<Path> found = containing(allowed, block.lines());
         assertThat(found).withFailMessage(() -> explain(block, allowed)).isNotEmpty();
         unused.removeAll(found);
