@@ -34,6 +34,7 @@ public enum Excuse {
   RESTART_AFTER_FULL_DISK("the simulator restarted a host whose new group failed on a full disk"),
   REORDERED_WRITE("repair replaced a log after a power cut reordered its last write"),
   HUNG_FUTURES("requests outlasted their timeout on a member whose apply hung or was overloaded"),
+  SMALL_INBOX("a quiet caller found a small inbox filled by loud ones"),
   TIME_LAGS("the time lagged after a clock was set back"),
   BOTH_CLOCKS_JUMPED("the time followed a leader or reader whose two clocks had jumped together"),
   QUORUM_AHEAD("the time followed the wall clocks of a quorum that were ahead"),

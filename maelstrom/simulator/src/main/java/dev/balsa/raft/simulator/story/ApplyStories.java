@@ -5,6 +5,7 @@ import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.simulator.cluster.Callers;
 import dev.balsa.raft.simulator.cluster.Callers.Connection;
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
+import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.fault.Fault;
 import dev.balsa.raft.simulator.fault.MemberFaults;
 import dev.balsa.raft.simulator.fault.NetworkFaults;
@@ -104,10 +105,12 @@ public final class ApplyStories extends Story {
   }
 
   private void checkQuiet(long start, @Nullable Throwable failure) {
-    boolean isInboxTooSmall =
-        world.options().inboxCapacity() < MIN_SHARED_INBOX
-            && String.valueOf(failure).contains("inboxCapacity");
-    if (start < disturbedUntil || isInboxTooSmall) {
+    if (start < disturbedUntil) {
+      return;
+    }
+    if (world.options().inboxCapacity() < MIN_SHARED_INBOX
+        && String.valueOf(failure).contains("inboxCapacity")) {
+      world.marks().on(Excuse.SMALL_INBOX);
       return;
     }
     long millis = Duration.ofNanos(world.scheduler().now() - start).toMillis();
