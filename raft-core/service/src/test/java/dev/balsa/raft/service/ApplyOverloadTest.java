@@ -219,6 +219,15 @@ class ApplyOverloadTest {
     assertAllSucceedWithin(40);
   }
 
+  /** Only after the stall does a member learn how much the others' backlogs delay its own. */
+  @Test
+  void backlogsFromAStallOnAllMembersAreNotRefused() {
+    offer(2, 50, callsOf("once", 10));
+    count(slow.handle(leader).propose(60_000L));
+    offer(70, 50, callsOf("once", 10));
+    assertAllSucceedWithin(40);
+  }
+
   @Test
   void queriesThatAProbeHasLetInAreCutBack() {
     // Not of the last seconds: a probe in which the load ends finds no growth, and serves them all.

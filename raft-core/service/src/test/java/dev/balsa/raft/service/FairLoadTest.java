@@ -137,6 +137,28 @@ class FairLoadTest {
     onlyTheLoudCallersAreRefused(count, millis, load);
   }
 
+  /** A newcomer's cheap command counts as costly as the loud ones, until one has run. */
+  @Test
+  void aNewcomerIsServedBesideLoudLinesThatFillTheShortenedWait() {
+    List<Caller> callers = IntStream.range(0, 30).mapToObj(i -> new Caller(slow, leader)).toList();
+    Runnable load = offering(200, i -> callers.get(i % 30).propose(50));
+    run(1, load);
+    // Without the quiet callers, whose cheap commands would lower the type's mean.
+    for (int step = 0; step < 40 * STEPS_PER_SECOND; step++) {
+      load.run();
+      slow.step();
+    }
+    List<Caller> newcomers =
+        IntStream.range(0, 10).mapToObj(i -> new Caller(slow, leader)).toList();
+    for (Caller newcomer : newcomers) {
+      load.run();
+      newcomer.propose(1);
+      slow.step();
+    }
+    run(5, () -> {});
+    assertThat(newcomers).allMatch(newcomer -> newcomer.served() == 1);
+  }
+
   @Test
   void callersWithADeadlineThatRetryAtTheNextMember() {
     run(90, offering(200, i -> loud.record(attempt("key " + i, i, 3, slow.nowMillis + 10_000))));

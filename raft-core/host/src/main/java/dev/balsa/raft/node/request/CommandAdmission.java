@@ -71,10 +71,19 @@ public final class CommandAdmission {
   private long workedAt;
 
   private long usualGap = SECOND;
+
+  /** When it last answered a command of this member. */
+  private long ownWorkedAt;
+
   private long updatedAt;
 
   /** The part of the longest wait that has piled up during a stall, and so is no overload. */
   private long stalledWait;
+
+  /** The most work that it can stand for, and how many of the waiting commands. */
+  private long stallAllowance;
+
+  private long stalledLength;
 
   /** {@code wakeLoop} makes the loop call {@link #release}. */
   public CommandAdmission(NanoClock clock, NodeOptions options, Runnable wakeLoop) {
@@ -206,8 +215,8 @@ public final class CommandAdmission {
         provenWork = 0;
         window.fadeEarlierWork();
       }
-      workedAt = updatedAt = now;
-      stalledWait = 0;
+      workedAt = ownWorkedAt = updatedAt = now;
+      stalledWait = stallAllowance = stalledLength = 0;
     }
     command.linedAt = now;
     lines.add(command);
@@ -271,7 +280,7 @@ public final class CommandAdmission {
       }
     }
     long wait = longest == null ? 0 : lines.waitOf(longest, 0);
-    updateStalledWait(wait, now);
+    updateStalledWait(length, wait, now);
     if (longest != null && longest.hasFullWindow() && isProven()) {
       onFullWindow(longest, wait, now);
     }
@@ -282,13 +291,21 @@ public final class CommandAdmission {
   }
 
   /** Callers that the machine could keep up with add at most a second of work per second. */
-  private void updateStalledWait(long wait, long now) {
+  private void updateStalledWait(long length, long wait, long now) {
     long elapsed = now - updatedAt;
     updatedAt = now;
-    stalledWait =
-        now - workedAt > usualGap
-            ? stalledWait + elapsed
-            : Math.max(0, Math.min(wait, stalledWait - elapsed / 10));
+    // After a stall, the other members' backlogs in the log can hold this member's up for longer.
+    if (now - (stalledLength > 0 ? ownWorkedAt : workedAt) > usualGap) {
+      stallAllowance += elapsed;
+      stalledLength = length;
+    } else {
+      stalledLength = Math.min(stalledLength, length);
+      stallAllowance = stalledLength == 0 ? 0 : Math.max(0, stallAllowance - elapsed / 10);
+    }
+    // From the number of commands, because the estimate of their wait can still rise: their cost
+    // and the other members' share are measured only after the stall.
+    long allowedWait = (long) (stallAllowance * window.stretch());
+    stalledWait = Math.min(allowedWait, wait / Math.max(1, length) * stalledLength);
   }
 
   private void cutBack(Line line, Outlet outlet, long now) {
@@ -347,6 +364,7 @@ public final class CommandAdmission {
       if (command != null && command.kind != null) {
         leave(command);
         command.kind.onAnswered();
+        ownWorkedAt = now;
         other -= command.runNanos;
         // Answered retries cost nothing, and would let a flood of them fill the log.
         if (command.hasRun) {
