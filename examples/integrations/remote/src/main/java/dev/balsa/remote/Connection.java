@@ -67,7 +67,7 @@ final class Connection implements StreamObserver<ResponseBatch> {
 
   private record Attempt(PendingCall call, Consumer<Response> done) {}
 
-  private record Sent(Attempt attempt, long nanos) {}
+  private record Sent(Attempt attempt, long nanos, int bytes) {}
 
   final String address;
 
@@ -193,7 +193,7 @@ final class Connection implements StreamObserver<ResponseBatch> {
           bytes += size;
           call.isSent = true;
           sentBytes += call.mayPark() ? 0 : size;
-          (call.mayPark() ? parked : sent).put(++lastId, new Sent(unsent.remove(), nowNanos));
+          (call.mayPark() ? parked : sent).put(++lastId, new Sent(unsent.remove(), nowNanos, size));
           if (call.request.hasCommand()) {
             long leftMillis = TimeUnit.NANOSECONDS.toMillis(call.endNanos - nowNanos);
             call.request.setTimeoutMillis((int) Math.max(1, leftMillis));
@@ -240,7 +240,7 @@ final class Connection implements StreamObserver<ResponseBatch> {
       Sent answered = sent.remove(response.getId());
       if (answered != null) {
         liveness.onResponse(receivedNanos - answered.nanos());
-        sentBytes -= answered.attempt().call().payloadBytes();
+        sentBytes -= answered.bytes();
       } else {
         answered = parked.remove(response.getId());
       }

@@ -53,6 +53,11 @@ public interface Source {
     return NO_TIMEOUT;
   }
 
+  /** Whether the client's codec has just decoded these very bytes, so that they need no check. */
+  default boolean hasDecoded(byte[] payload) {
+    return false;
+  }
+
   /** Whether no result can reach the caller any more. */
   default boolean isAbandoned() {
     return false;

@@ -57,15 +57,16 @@ final class Encoding {
 
   /** The default of {@link Codec#decode}, for the bytes from {@code offset} on. */
   static <T> T decode(Codec<T> codec, byte[] bytes, int offset) throws IOException {
-    DataInputStream in = new ArrayInput(new Input(bytes, offset));
-    T value;
+    ArrayInput in = ArrayInput.open(bytes, offset);
     try {
-      value = Objects.requireNonNull(codec.read(in), "the codec returned null");
+      T value = Objects.requireNonNull(codec.read(in), "the codec returned null");
+      requireEnd(in);
+      return value;
     } catch (RuntimeException e) {
       throw new IOException(e.toString(), e);
+    } finally {
+      in.release();
     }
-    requireEnd(in);
-    return value;
   }
 
   /** The remaining bytes of a stream over an array, without a copy if {@link #decode} made it. */
@@ -168,11 +169,36 @@ final class Encoding {
 
   /** Lets arrays and strings be built straight from the source, which only this class can reach. */
   private static final class ArrayInput extends DataInputStream {
+    private static final byte[] UNUSED = {};
+
+    /** On JDK 17, each new {@link DataInputStream} allocates 300 bytes of buffers. */
+    private static final ThreadLocal<ArrayInput> REUSED =
+        ThreadLocal.withInitial(() -> new ArrayInput(new Input(UNUSED)));
+
     private final Input source;
 
-    ArrayInput(Input source) {
+    private ArrayInput(Input source) {
       super(source);
       this.source = source;
+    }
+
+    static ArrayInput open(byte[] bytes, int offset) {
+      ArrayInput reused = REUSED.get();
+      // A codec may decode a part with another one, while its own stream is open.
+      if (reused.source.array() != UNUSED) {
+        return new ArrayInput(new Input(bytes, offset));
+      }
+      reused.source.restart(bytes, offset);
+      return reused;
+    }
+
+    void release() {
+      source.restart(UNUSED, 0);
+      // readLine wraps the source, and a byte that it has pushed back must not reach the next
+      // value.
+      if (in != source) {
+        in = source;
+      }
     }
   }
 
@@ -185,6 +211,12 @@ final class Encoding {
 
     Input(byte[] bytes, int offset) {
       super(bytes, offset, bytes.length - offset);
+    }
+
+    private void restart(byte[] bytes, int offset) {
+      buf = bytes;
+      pos = mark = offset;
+      count = bytes.length;
     }
 
     private byte[] array() {

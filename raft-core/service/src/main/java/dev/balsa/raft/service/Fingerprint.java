@@ -47,7 +47,7 @@ final class Fingerprint {
     this.length = command.length();
   }
 
-  private boolean isLarge() {
+  boolean isLarge() {
     return length > MAX_SMALL_BYTES;
   }
 

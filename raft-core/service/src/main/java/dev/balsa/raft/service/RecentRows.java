@@ -51,10 +51,15 @@ final class RecentRows {
     }
   }
 
-  /** It has its number and sizes, so that dropping it reads none of its arrays. */
+  /** It has its number and sizes, so that dropping it reads no other object. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Result(
-      long sequence, byte[] row, Fingerprint fingerprint, long storedBytes, long heldBytes) {}
+      long sequence,
+      byte[] row,
+      Fingerprint fingerprint,
+      long storedBytes,
+      long heldBytes,
+      boolean isLarge) {}
 
   RecentRows(SessionRows table) {
     this.table = table;
@@ -101,7 +106,13 @@ final class RecentRows {
     }
     long held = (long) OVERHEAD + row.length + fingerprint.heldBytes();
     Result result =
-        new Result(sequenceOf(key), row, fingerprint, SessionRows.sizeOf(key, row), held);
+        new Result(
+            sequenceOf(key),
+            row,
+            fingerprint,
+            SessionRows.sizeOf(key, row),
+            held,
+            fingerprint.isLarge());
     fingerprint.retain();
     window.results.add(result);
     window.highest = result.sequence;
@@ -111,7 +122,9 @@ final class RecentRows {
   }
 
   private void release(long session, Result result) {
-    result.fingerprint.release();
+    if (result.isLarge) {
+      result.fingerprint.release();
+    }
     heldBytes -= result.heldBytes;
     table.countResult(session, -result.storedBytes);
   }

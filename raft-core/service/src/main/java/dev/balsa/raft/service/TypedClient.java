@@ -379,7 +379,10 @@ public final class TypedClient<C, R> {
       return converted != null
           ? converted
           : new Encoded<>(
-              command, commands, payload(commands, command), commands.requiredVersion(command));
+              command,
+              commands,
+              payload(commands, command, source),
+              commands.requiredVersion(command));
     } catch (RuntimeException e) {
       throw invalid(e);
     }
@@ -393,7 +396,8 @@ public final class TypedClient<C, R> {
     Codec<C> codec = (Codec<C>) conversion;
     try {
       int version = Math.max(codec.requiredVersion(command), commands.requiredVersion(command));
-      return new Encoded<>(command, codec, payload(codec, command), version);
+      return new Encoded<>(
+          command, codec, payload(codec, command, Source.Program.ORDINARY), version);
     } catch (ClassCastException | UnsupportedOperationException e) {
       // The port has its own classes, or the machine's codec only reads. The bytes may still fit.
       return null;
@@ -453,11 +457,13 @@ public final class TypedClient<C, R> {
         new Refusal(Refusal.Reason.NOT_LEADER, member.join().status().leader(), why));
   }
 
-  private static <C> byte[] payload(Codec<C> codec, C command) {
+  private static <C> byte[] payload(Codec<C> codec, C command, Source from) {
     byte[] payload = codec.encode(command);
     try {
       // In the log, it would stop every member.
-      codec.decode(payload);
+      if (!from.hasDecoded(payload)) {
+        codec.decode(payload);
+      }
     } catch (IOException e) {
       throw new IllegalArgumentException("the codec cannot decode what it encoded: " + e, e);
     }

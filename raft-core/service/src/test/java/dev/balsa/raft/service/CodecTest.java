@@ -190,6 +190,27 @@ class CodecTest {
   }
 
   @Test
+  void aCodecMayDecodeAPartWhileItsOwnStreamIsOpen() throws IOException {
+    Codec<Long> sum =
+        Codec.of(
+            (value, out) -> {}, in -> Codec.LONG.decode(in.readNBytes(Long.BYTES)) + in.readByte());
+    assertThat(sum.decode(HexFormat.of().parseHex("000000000000000503"))).isEqualTo(8);
+  }
+
+  @Test
+  @SuppressWarnings("deprecation") // users' codecs may call readLine
+  void aFailedDecodingLeavesNothingForTheNext() throws IOException {
+    Codec<String> line =
+        Codec.of(
+            (value, out) -> {},
+            in -> {
+              throw new IOException(in.readLine());
+            });
+    assertThatThrownBy(() -> line.decode(new byte[] {'a', '\r', 'b', 'c'})).hasMessage("a");
+    assertThat(Codec.LONG.decode(Codec.LONG.encode(7L))).isEqualTo(7);
+  }
+
+  @Test
   void errorsNameTheComponentAndTheRemedy() {
     record Job(Optional<Thread> owner) {}
     record Names(List<String> all) {}

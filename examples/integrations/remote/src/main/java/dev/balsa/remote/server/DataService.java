@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote.server;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.raft.health.CallTrace;
 import dev.balsa.raft.health.Calls;
@@ -20,6 +21,7 @@ import dev.balsa.remote.proto.Response;
 import dev.balsa.remote.proto.ResponseBatch;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -293,6 +295,7 @@ final class DataService extends DataGrpc.DataImplBase {
     private byte @Nullable [] value;
     private @Nullable Failure failure;
     private @Nullable CallTrace trace;
+    private @Nullable ByteString decoded;
 
     private Exchange(
         MeteredCall<?, ?> call, Request request, long startNanos, Consumer<Exchange> done) {
@@ -332,12 +335,21 @@ final class DataService extends DataGrpc.DataImplBase {
 
     @Override
     public void onDecoded(Class<?> type, Request request) {
+      decoded = request.hasCommand() ? request.getCommand() : null;
       if (from.meters.calls != null) {
         String stated = request.getTraceparent();
         trace =
             from.meters.calls.maybeTrace(
                 group, kind, type, stated.isEmpty() ? call.traceparent : stated);
       }
+    }
+
+    @Override
+    public boolean hasDecoded(byte[] payload) {
+      ByteString received = decoded;
+      decoded = null; // it would keep a second copy while the command waits
+      // A faulty codec can write the decoded command as other bytes, which may not decode.
+      return received != null && received.asReadOnlyByteBuffer().equals(ByteBuffer.wrap(payload));
     }
 
     @Override
