@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 /** A generator can name what the machine has assigned, and its failures shrink. */
 class EarlierResultsTest {
   @Test
+  @Tag("slow")
   void commandsWithAssignedIdsSucceed() {
     var simulation =
         Shop.simulation(Shop::new).query(Shop::answer, chance -> new Shop.Get(Shop.anyId(chance)));

@@ -25,12 +25,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Both simulations compare rejections with the model. Where a test reads a counterexample, every
  * result of its workload is wrong in the same way, so it does not matter which one is reported.
  */
+@Tag("slow")
 class RejectionsTest {
   record Change(long cents) {}
 

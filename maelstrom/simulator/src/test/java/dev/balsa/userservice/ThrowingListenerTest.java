@@ -8,6 +8,7 @@ import dev.balsa.raft.simulator.Replica;
 import dev.balsa.raft.simulator.Simulation;
 import dev.balsa.raft.simulator.SimulationFailure;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -15,6 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ThrowingListenerTest {
   @ParameterizedTest
   @ValueSource(strings = {"onLeaderReady", "onLeaderLost"})
+  @Tag("slow")
   void aLeaderCallbackThatThrowsFailsTheSimulation(String callback) {
     NodeListener listener =
         new NodeListener() {

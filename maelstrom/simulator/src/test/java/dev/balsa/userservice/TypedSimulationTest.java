@@ -166,6 +166,7 @@ class TypedSimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void resultThatARetryGetsDifferentlyFails() {
     Codec<Desk.Ticket> lossy =
         Codec.of(
@@ -206,6 +207,7 @@ class TypedSimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void newStateBeforeTheRaiseFails() {
     class Counting extends Desk.Second {
       @Override

@@ -88,6 +88,7 @@ class WarningsTest {
   }
 
   @Test
+  @Tag("slow")
   void kitFailsOnlyOnRequest() {
     try (var desk = TestMachine.startWithTwin(Desk.COMMANDS, Careless::new).allow("Instant.now")) {
       assertThatThrownBy(() -> desk.apply(new Desk.Serve())).isInstanceOf(RejectedException.class);

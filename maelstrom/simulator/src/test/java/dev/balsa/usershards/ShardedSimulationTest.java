@@ -128,6 +128,7 @@ class ShardedSimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void findsADeadlineThatFiresAgainAfterARestore() {
     assertFinds(with(FiresTwice::new), "expired=");
   }

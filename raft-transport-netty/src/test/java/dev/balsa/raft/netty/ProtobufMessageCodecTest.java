@@ -65,6 +65,7 @@ class ProtobufMessageCodecTest {
   }
 
   @Property
+  @net.jqwik.api.Tag("slow")
   void bothWaysOfEncodingGiveTheSameBytes(@ForAll long group, @ForAll("messages") Message message) {
     ByteBuf out = Unpooled.directBuffer(1);
     try {

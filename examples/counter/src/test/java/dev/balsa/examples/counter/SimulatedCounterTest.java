@@ -40,10 +40,18 @@ class SimulatedCounterTest {
   }
 
   @Test
+  @Tag("slow")
   void countsRightInAFewSeeds() {
     Simulation<?> simulation =
         Simulation.of(new CounterService()).faults(Faults.swarm()).duration(Duration.ofSeconds(5));
     assertThat(simulation.seeds(5).check().acknowledged()).isGreaterThan(25);
+  }
+
+  @Test
+  void countsRightInOneSeed() {
+    Simulation<?> simulation =
+        Simulation.of(new CounterService()).faults(Faults.swarm()).duration(Duration.ofSeconds(5));
+    assertThat(simulation.seeds(1).check().acknowledged()).isPositive();
   }
 
   /** A counter that overflows: the same on every member, and wrong. */

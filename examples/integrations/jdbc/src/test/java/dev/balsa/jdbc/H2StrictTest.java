@@ -13,8 +13,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.TimeZone;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class H2StrictTest extends StrictContract {
   H2StrictTest() {
     super(SqlDatabase.h2());

@@ -34,6 +34,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Migrations on a single member. {@link RollingMigrationTest} has a cluster. */
+@Tag("slow")
 class MigrationTest {
   private static final List<String> STEPS =
       List.of(

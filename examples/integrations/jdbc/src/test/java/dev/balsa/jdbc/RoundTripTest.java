@@ -36,6 +36,7 @@ import net.jqwik.api.Combinators;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import net.jqwik.api.lifecycle.AfterContainer;
 import net.jqwik.api.lifecycle.BeforeContainer;
 
@@ -96,6 +97,7 @@ class RoundTripTest {
   }
 
   @Property(tries = 500)
+  @Tag("slow")
   void everyTypeReadsBackEqual(@ForAll("samples") Sample sample, @ForAll("zones") String zone) {
     TimeZone original = TimeZone.getDefault();
     TimeZone.setDefault(TimeZone.getTimeZone(zone));

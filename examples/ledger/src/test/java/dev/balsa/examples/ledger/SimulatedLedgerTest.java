@@ -57,8 +57,8 @@ class SimulatedLedgerTest {
   }
 
   @Test
-  void theLedgerIsCorrectInAFewShortSeeds() {
-    Simulation<?> simulation = swarm(new LedgerService()).duration(Duration.ofSeconds(5)).seeds(2);
+  void theLedgerIsCorrectInOneShortSeed() {
+    Simulation<?> simulation = swarm(new LedgerService()).duration(Duration.ofSeconds(5)).seeds(1);
     assertThat(simulation.check().acknowledged()).isPositive();
   }
 

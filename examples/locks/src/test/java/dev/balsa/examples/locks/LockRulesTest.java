@@ -12,6 +12,7 @@ import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.simulator.kit.TestMachine;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The rules that the tutorial's {@link LocksTest} leaves out. */
@@ -85,6 +86,7 @@ class LockRulesTest {
   }
 
   @Test
+  @Tag("slow")
   void ticketsAreBounded() {
     try (var plain = TestMachine.start(Locks.PROTOCOL.commands(), Locks::new).failOnWarnings()) {
       for (int i = 0; i < 1000; i++) {

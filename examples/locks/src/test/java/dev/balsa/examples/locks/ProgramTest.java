@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -27,6 +28,7 @@ class ProgramTest {
         "(sleep 60 & echo $! >$0)",
         "trap '' TERM; sleep 60 & echo $! >$0"
       })
+  @Tag("slow")
   void stopsAChildWhoseParentExitsAtOnce(String script) throws Exception {
     Path file = directory.resolve("child");
     Program program = new Program(List.of("sh", "-c", script, file.toString()));

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The examples of docs/3-build/test-kit.md and simulation.md. */
+@Tag("slow")
 class TestingPagesTest {
   @Test
   void twinFindsThatASortedSnapshotChangesTheHolder() {

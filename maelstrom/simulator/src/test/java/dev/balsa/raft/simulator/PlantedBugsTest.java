@@ -94,6 +94,7 @@ class PlantedBugsTest {
   }
 
   @Test
+  @Tag("slow")
   void aProposalRefusedAndForwarded() {
     expect(PlantedBugs.refusesWhatItForwards(), Property.OUTCOMES);
   }
@@ -105,6 +106,7 @@ class PlantedBugsTest {
 
   /** With everybody healed it would serve, and nobody would know. */
   @Test
+  @Tag("slow")
   void aClusterThatCannotDoWithoutOneOfItsMembers() {
     Simulation<Long> simulation =
         Simulation.of(Ledger::new)

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a service's own model finds, and nothing else would. */
+@Tag("slow")
 class ServiceTest {
   private static SimulationFailure failure(Simulation<?> simulation) {
     return catchThrowableOfType(SimulationFailure.class, () -> simulation.seeds(50).check());

@@ -13,11 +13,13 @@ import dev.balsa.raft.shard.ShardInfo.Phase;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Calls that meet a dead host, a lease or a cancellation end soon, and report what they did. */
+@Tag("slow")
 class OperationsEndTest {
   private final Hosts hosts = new Hosts();
 

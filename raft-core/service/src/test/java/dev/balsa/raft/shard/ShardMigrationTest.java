@@ -286,6 +286,7 @@ class ShardMigrationTest {
   }
 
   @Test
+  @Tag("slow")
   void aNewServiceWithAnOlderHostStaysAtItsVersion() {
     use("100");
     LongStream.rangeClosed(1, 3).forEach(id -> hosts.versions.put(id, 2));

@@ -26,8 +26,14 @@ class SimulatedStoreTest {
   }
 
   @Test
+  @Tag("slow")
   void keepsItsRevisionsInAFewSeeds() {
     assertThat(search(5).acknowledged()).isGreaterThan(25);
+  }
+
+  @Test
+  void keepsItsRevisionsInOneSeed() {
+    assertThat(search(1).acknowledged()).isPositive();
   }
 
   @Test

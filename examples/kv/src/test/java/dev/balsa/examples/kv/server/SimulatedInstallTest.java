@@ -58,9 +58,16 @@ class SimulatedInstallTest {
   }
 
   @Test
+  @Tag("slow")
   void membersMatchTheModelInAFewSeeds() {
     search(2);
     assertThat(coverage).containsKey("install at a running member");
+  }
+
+  @Test
+  void membersMatchTheModelInOneSeed() {
+    search(1);
+    assertThat(coverage).isNotEmpty();
   }
 
   private void search(int seeds) {

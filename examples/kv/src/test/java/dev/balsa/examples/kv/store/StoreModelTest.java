@@ -21,6 +21,7 @@ import net.jqwik.api.Combinators;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 
 /** The store against {@link NaiveStore}: whatever is done to both, they read the same. */
 class StoreModelTest {
@@ -56,6 +57,7 @@ class StoreModelTest {
   }
 
   @Property(tries = 3)
+  @Tag("slow")
   void readsLikeTheModelWithManyKeys(@ForAll long seed) throws IOException {
     Random random = new Random(seed);
     List<Action> actions = new ArrayList<>();

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongFunction;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -43,6 +44,7 @@ class OlderLevelsTest {
   }
 
   @Test
+  @Tag("slow")
   void shardsAreUpgradedRolledBackAndRaised() {
     Faults faults = Faults.none().fromFeatureLevel(2);
     assertUpgradesRollsBackAndRaises(

@@ -6,17 +6,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.balsa.raft.simulator.Profile;
 import dev.balsa.raft.simulator.SeedResult;
 import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/** A few short seeds of each profile that the tests tagged {@code slow} search at length. */
+/** Short seeds of each profile that the tests tagged {@code slow} search at length. */
 class ShortSearchesTest {
-  private static final int SEEDS = 2;
   private static final Duration FAULTS_LAST = Duration.ofSeconds(10);
 
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
+  static List<String> profiles() {
+    return List.of(
         "swarm",
         "swarm-3",
         "swarm-2",
@@ -36,17 +36,27 @@ class ShortSearchesTest {
         "leases",
         "mixed",
         "shards",
-        "shard-drills"
-      })
-  void noPropertyIsViolated(String name) {
-    Profile profile = Profile.named(name);
-    long acknowledged = 0;
-    for (long seed = 1; seed <= SEEDS; seed++) {
-      Subject subject = new Subject(profile, seed, FAULTS_LAST, null);
-      SeedResult result = subject.run(subject.faults(), null);
-      assertThat(result.violation()).as("seed %d", seed).isNull();
-      acknowledged += result.acknowledged();
-    }
-    assertThat(acknowledged).isPositive();
+        "shard-drills");
+  }
+
+  @ParameterizedTest
+  @MethodSource("profiles")
+  void noPropertyIsViolatedInOneSeed(String name) {
+    assertThat(run(name, 1)).isPositive();
+  }
+
+  @ParameterizedTest
+  @MethodSource("profiles")
+  @Tag("slow")
+  void noPropertyIsViolatedInASecondSeed(String name) {
+    assertThat(run(name, 2)).isPositive();
+  }
+
+  /** Returns the number of acknowledged commands. */
+  private static long run(String profile, long seed) {
+    Subject subject = new Subject(Profile.named(profile), seed, FAULTS_LAST, null);
+    SeedResult result = subject.run(subject.faults(), null);
+    assertThat(result.violation()).as("seed %d", seed).isNull();
+    return result.acknowledged();
   }
 }

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class TimedSearchTest {
@@ -76,6 +77,7 @@ class TimedSearchTest {
   }
 
   @Test
+  @Tag("slow")
   void aScenarioInWhichTheLeaderMustStayIsNotVacuous() {
     for (String name : List.of("calm", "mute-follower")) {
       Profile profile = Profile.named(name);

@@ -37,9 +37,11 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What depends on the order in which things happen; the rest is told by the API's scripts. */
+@Tag("slow")
 class AccountsTest {
   private final ServiceFixture member = new ServiceFixture();
 

@@ -26,6 +26,7 @@ import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -307,6 +308,7 @@ class KubernetesTest {
 
   /** Events of its own have a lease in common, a thousand of them. */
   @Test
+  @Tag("slow")
   void whatGoesTogetherIsToldTogether() {
     long lease =
         fixture.lease.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(3_600).build()).getID();
