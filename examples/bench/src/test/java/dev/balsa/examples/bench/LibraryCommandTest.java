@@ -74,6 +74,7 @@ class LibraryCommandTest {
 
   @Test
   @Tag("e2e")
+  @Timeout(600)
   @Tag("extended")
   void onlyTheSecondClusterRunsTheReleasesClasses() throws IOException {
     Path release = Files.createDirectory(directory.resolve("release"));
