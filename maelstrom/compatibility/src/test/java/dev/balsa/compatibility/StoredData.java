@@ -25,7 +25,8 @@ enum StoredData {
   SHARDS(Build.RELEASE_1A2188A8),
   FENCE(Build.RELEASE_9230B7E9),
   SERVER(Build.RELEASE_7E802C14),
-  CONVERTED(Build.RELEASE_339CF3B4);
+  CONVERTED(Build.RELEASE_339CF3B4),
+  DIVIDED(Build.RELEASE_9A140618);
 
   /** Files that name paths, such as text logs, and the native library that the ledger unpacks. */
   private static final Pattern LEFT_OUT =
@@ -70,6 +71,7 @@ enum StoredData {
       case FENCE -> new FenceScenario(release, home, ports.addresses(2));
       case SERVER -> new ServerScenario(release, home, ports.addresses(2));
       case CONVERTED -> new ConvertedScenario(release, home, ports.addresses(2));
+      case DIVIDED -> new DividedScenario(release, home, ports.addresses(2));
     };
   }
 
