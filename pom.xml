@@ -914,6 +914,28 @@
         </pluginManagement>
       </build>
     </profile>
+    <!-- -Dformatted.commit=COMMIT: Spotless skips the files that have not changed since then. It needs a full git clone. -->
+    <profile>
+      <id>format-changed-files</id>
+      <activation>
+        <property>
+          <name>formatted.commit</name>
+        </property>
+      </activation>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>com.diffplug.spotless</groupId>
+              <artifactId>spotless-maven-plugin</artifactId>
+              <configuration>
+                <ratchetFrom>${formatted.commit}</ratchetFrom>
+              </configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
+    </profile>
     <!-- JVMs on other systems do not know this option. -->
     <profile>
       <id>linux</id>

@@ -11,16 +11,6 @@ touch "$costs/stages" "$BALSA_TEST_CPU"
 
 say() { printf '\n== %d:%02d %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$*"; }
 
-# stage NAME COMMAND...: announces the command, runs it, and records its time if it passes.
-stage() {
-  say "$1"
-  # A subshell, because "time" also counts the shell's other children that end meanwhile.
-  (
-    TIMEFORMAT="%0U %0S %0R $1"
-    { time "${@:2}" 2>&3 3>&-; } 3>&2 2>>"$costs/stages"
-  )
-}
-
 # Prepares TestCpuListener, which must be compiled by now.
 install_test_listener() {
   local listener=$costs/listener package=dev/balsa/raft/ci
