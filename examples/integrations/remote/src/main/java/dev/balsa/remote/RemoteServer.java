@@ -29,10 +29,9 @@ import org.jspecify.annotations.Nullable;
  * describes. Run one on each host, and state its address as the host's client address, by which
  * clients find it.
  *
- * <p>Fixed limits: 1,024 requests per batch, 128 gRPC calls per connection, 2,000 nested calls in a
- * hand-written codec, 64 administrative calls of 64 KiB each, and 4 backups or restores, which end
- * after 5 minutes without progress. A connection whose queries have kept others waiting for 1 s
- * gets {@code OVERLOADED}.
+ * <p>Fixed limits: 1,024 requests per batch, 2,000 nested calls in a hand-written codec, 64
+ * administrative calls of 64 KiB each, and 4 backups or restores, which end after 5 minutes without
+ * progress. A connection whose queries have kept others waiting for 1 s gets {@code OVERLOADED}.
  *
  * <p><b>Threads.</b> Safe for any thread. It has one daemon thread per two processors, at most 8.
  */

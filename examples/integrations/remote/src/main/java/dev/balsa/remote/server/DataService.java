@@ -102,6 +102,7 @@ final class DataService extends DataGrpc.DataImplBase {
   private static void finish(
       MeteredCall<?, ?> call, StreamObserver<Response> out, Exchange exchange) {
     exchange.maybeConvertToJson();
+    call.restoreUnaryBytes();
     call.adopt(exchange.chargedBytes, true);
     Response response = exchange.toResponse(System.nanoTime());
     if (response.hasFailure()) {

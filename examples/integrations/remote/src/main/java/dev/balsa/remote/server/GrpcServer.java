@@ -41,7 +41,6 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 public final class GrpcServer {
   private static final Duration DRAIN = Duration.ofSeconds(5);
-  private static final int MAX_CALLS_PER_CONNECTION = 128;
 
   private final Server server;
   private final EventLoopGroup loops;
@@ -136,7 +135,7 @@ public final class GrpcServer {
         .directExecutor()
         // MeteredCall applies the limit first, and reports it as a refusal.
         .maxInboundMessageSize(maxMessageBytes + Wire.ENVELOPE_BYTES + 1)
-        .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
+        .maxConcurrentCallsPerConnection(maxStreams(options))
         .flowControlWindow(4 << 20)
         // These free the places of silent and dead connections.
         .handshakeTimeout(10, TimeUnit.SECONDS)
@@ -176,6 +175,15 @@ public final class GrpcServer {
               + "); choose a free port on an address of this machine",
           e);
     }
+  }
+
+  /**
+   * More than the port accepts. At this limit a gRPC library queues further calls, where the port
+   * cannot refuse them, and then sends each one just before its deadline.
+   */
+  private static int maxStreams(ServerOptions options) {
+    long accepted = (long) options.maxRequests() + options.maxWatches();
+    return (int) Math.min(Integer.MAX_VALUE, accepted + ServerConnection.MAX_UNCHARGED_STREAMS);
   }
 
   public String address() {

@@ -74,6 +74,7 @@ final class MeteredCall<I, O> extends SimpleForwardingServerCall<I, O> {
   private long held;
   private long reserved;
   private long unsent;
+  private long parkedBytes;
   private boolean isClosed;
   private volatile boolean isEnded;
 
@@ -109,11 +110,11 @@ final class MeteredCall<I, O> extends SimpleForwardingServerCall<I, O> {
   }
 
   private Listener<InputStream> start(ServerCallHandler<I, O> service, Metadata headers) {
-    connection.attach(this);
     // gRPC keeps the headers until the call ends.
     if (!tryHold("a call", STREAM_BYTES + RequestReader.heapBytes(headers))) {
       return new Listener<>() {};
     }
+    connection.attach(this);
     traceparent = isUnary ? Objects.requireNonNullElse(headers.get(TRACEPARENT), "") : "";
     setOnReadyThreshold(1);
     Listener<I> listener =
@@ -316,7 +317,19 @@ final class MeteredCall<I, O> extends SimpleForwardingServerCall<I, O> {
 
   /** Stops charging that to the account, because the limits of watches now count it. */
   synchronized void releaseUnaryBytes() {
-    release(unaryBytes());
+    parkedBytes = unaryBytes();
+    release(parkedBytes);
+  }
+
+  /**
+   * Charges an ended watch again, because a client that does not read keeps its stream open. A few
+   * stay free, so that watches that end together leave the budget to their answers.
+   */
+  synchronized void restoreUnaryBytes() {
+    if (parkedBytes > 0 && connection.hasManyCalls()) {
+      account.charge(parkedBytes);
+      adopt(parkedBytes, false);
+    }
   }
 
   /** What only the client can free. A unary call that is running waits for the server. */

@@ -2,7 +2,11 @@
 package dev.balsa.remote.server;
 
 import dev.balsa.remote.RemoteServer;
+import dev.balsa.remote.common.Failures;
 import dev.balsa.remote.common.Wire;
+import dev.balsa.remote.proto.Failure;
+import io.grpc.Metadata;
+import io.grpc.StatusRuntimeException;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import io.netty.buffer.ByteBuf;
@@ -11,6 +15,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.EventLoop;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2Error;
@@ -49,6 +54,20 @@ final class ServerConnection extends Http2FrameListenerDecorator {
 
   /** Flow control keeps responses well below this, but not trailers and acknowledgements. */
   private static final int MAX_UNWRITTEN_BYTES = 512 << 10;
+
+  /** A further allowance for the trailers of each charged call, whose charge covers it. */
+  private static final int TRAILER_BYTES = 1 << 10;
+
+  /**
+   * gRPC keeps a call that was refused at its start until the stream closes, outside the budget.
+   */
+  static final int MAX_UNCHARGED_STREAMS = 128;
+
+  private static final Failure TOO_MANY_REFUSED =
+      Failures.refused(
+          "OVERLOADED",
+          "over %s refused calls of this connection are still open; back off"
+              .formatted(MAX_UNCHARGED_STREAMS));
 
   final MemoryBudget.Account account;
   final PortMeters meters;
@@ -158,8 +177,13 @@ final class ServerConnection extends Http2FrameListenerDecorator {
     return Objects.requireNonNull(READING_HEADERS.get(), "a call started outside its headers");
   }
 
+  /** The call's stream is charged. */
   void attach(MeteredCall<?, ?> starting) {
     calls.put(newestStream, starting);
+  }
+
+  boolean hasManyCalls() {
+    return calls.size() > MAX_UNCHARGED_STREAMS;
   }
 
   /** False also if the member's loop hangs, because the client must then leave this host. */
@@ -200,8 +224,14 @@ final class ServerConnection extends Http2FrameListenerDecorator {
       int padding,
       boolean isLast)
       throws Http2Exception {
-    if (from.channel().isActive() && from.channel().bytesBeforeWritable() > MAX_UNWRITTEN_BYTES) {
+    long maxUnwritten = MAX_UNWRITTEN_BYTES + (long) TRAILER_BYTES * calls.size();
+    if (from.channel().isActive() && from.channel().bytesBeforeWritable() > maxUnwritten) {
       evict(from, "it starts calls and does not read their responses");
+      return;
+    }
+    if (grpc.connection().numActiveStreams() - calls.size() > MAX_UNCHARGED_STREAMS
+        && !calls.containsKey(stream)) {
+      refuseWithoutCall(from, stream);
       return;
     }
     newestStream = stream;
@@ -211,6 +241,31 @@ final class ServerConnection extends Http2FrameListenerDecorator {
     } finally {
       READING_HEADERS.remove();
     }
+  }
+
+  /** Answers and closes a new stream before gRPC allocates anything for it. */
+  private void refuseWithoutCall(ChannelHandlerContext channel, int stream) {
+    meters.onFailure(TOO_MANY_REFUSED);
+    StatusRuntimeException error = Failures.toStatus(TOO_MANY_REFUSED);
+    Http2Headers response =
+        new DefaultHttp2Headers()
+            .status("200")
+            .set("content-type", "application/grpc")
+            .setInt("grpc-status", error.getStatus().getCode().value())
+            .set("grpc-message", error.getStatus().getDescription());
+    Metadata trailers = Objects.requireNonNull(error.getTrailers());
+    for (String name : trailers.keys()) {
+      response.set(name, trailers.get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER)));
+    }
+    var unused =
+        grpc.encoder().writeHeaders(channel, stream, response, 0, true, channel.newPromise());
+    reset(channel, stream);
+  }
+
+  private void reset(ChannelHandlerContext channel, int stream) {
+    var unused =
+        grpc.resetStream(channel, stream, Http2Error.NO_ERROR.code(), channel.newPromise());
+    channel.flush();
   }
 
   @Override
@@ -253,10 +308,7 @@ final class ServerConnection extends Http2FrameListenerDecorator {
       http2.forEachActiveStream(
           stream -> {
             if (stream.state() == Http2Stream.State.HALF_CLOSED_LOCAL) {
-              var unused =
-                  grpc.resetStream(
-                      channel, stream.id(), Http2Error.NO_ERROR.code(), channel.newPromise());
-              channel.flush();
+              reset(channel, stream.id());
             }
             return true;
           });
