@@ -90,6 +90,43 @@ class ManagedSessionTest {
   }
 
   @Test
+  void aLoweredWindowDoesNotRenumberACommandThatMayHaveRun() {
+    long session = group.await(handle.execute(0L)).index() - 1;
+    long leader = group.leader();
+    // The first attempts get no answer, so the member cannot know whether they have run.
+    group.network.dropSilently(member, leader);
+    var calls = start(20);
+    group.run(Duration.ofSeconds(6));
+    group.await(
+        group.clientOf(leader).changeLimits(SessionLimits.DEFAULT.withMaxUnacknowledged(2)));
+    group.network.healAll();
+    assertThat(calls.stream().map(group::failureOf))
+        .containsNull()
+        .allMatch(failure -> failure == null || failure instanceof OutcomeUnknownException);
+
+    // The 21 commands have used 21 numbers, so the next one is still free.
+    var client = handle.client();
+    assertThat(group.failureOf(client.proposeEncoded(session, 22, 21, client.encode(0L)))).isNull();
+  }
+
+  @Test
+  void aRequeuedCallThatExpiresLeavesNoNumberOpen() {
+    group.await(handle.execute(0L));
+    limit(SessionLimits.DEFAULT.withMaxUnacknowledged(2));
+    var hasty = handle.withRetryTime(Duration.ZERO);
+    var calls = Stream.generate(() -> hasty.execute(0L)).limit(20).toList();
+    // The rejections come so late that the calls are overdue when they return to the queue.
+    group.heldAgent = "apply";
+    group.run(Duration.ofSeconds(1));
+    group.heldMember = member;
+    group.run(Duration.ofMillis(4500));
+    group.heldAgent = "";
+    assertThat(calls.stream().map(group::failureOf))
+        .anySatisfy(failure -> assertThat(failure).hasMessageContaining("for earlier commands"));
+    assertEachRunsOnce(start(20));
+  }
+
+  @Test
   void aSmallWindowRefusesNothing() {
     limit(SessionLimits.DEFAULT.withMaxUnacknowledged(3));
     assertEachRunsOnce(start(200));
