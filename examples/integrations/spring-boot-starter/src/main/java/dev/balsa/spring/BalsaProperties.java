@@ -218,7 +218,8 @@ record BalsaProperties(
    * @param tick Unit of Raft's timers.
    * @param electionTicks Election timeout, in ticks; at least twice the heartbeat interval.
    * @param heartbeatTicks Heartbeat interval, in ticks.
-   * @param requestTimeout Deadline of commands and reads.
+   * @param requestTimeout Longest wait for a leader and a quorum. A command can wait longer for a
+   *     slow state machine.
    * @param inboxCapacity Most open requests.
    * @param inboxBytes Most bytes in open proposals.
    * @param maxCommandBytes Largest command.

@@ -24,7 +24,8 @@ import java.util.TreeMap;
  * @param tick how long a tick lasts, at least 1 ms
  * @param electionTicks how long a follower waits for a leader; see {@link RaftConfig}
  * @param heartbeatTicks between a leader's heartbeats
- * @param requestTimeout how long a proposal or read may take before its future ends
+ * @param requestTimeout how long a proposal or read may wait for a leader and a quorum. It does not
+ *     run while a command waits for a slow state machine, so a future can take much longer
  * @param inboxCapacity how many requests of this member's clients may be accepted and unanswered at
  *     a time, of all groups together; further ones are refused as overload. Where there are several
  *     groups, none may hold more than it leaves free for the others. As many reads that ask nobody

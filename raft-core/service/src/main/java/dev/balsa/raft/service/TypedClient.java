@@ -155,10 +155,10 @@ public final class TypedClient<C, R> {
   /**
    * A view of this client that retries for this long after a call's first failure; 0 (no retries)
    * to 1 day, by default 30 s. Pauses double from 20 ms to 1 s. The first and the last attempt can
-   * each add a {@code requestTimeout}. A call that meets {@linkplain
-   * RefusedException#isSustainedOverload sustained overload} fails at once, unless an earlier
-   * attempt may have been applied. With more than 30 s, as for an import, calls wait in a line of
-   * their own, and are not refused because the state machine is slow.
+   * each add a {@code requestTimeout}, and any wait for a slow state machine. A call that meets
+   * {@linkplain RefusedException#isSustainedOverload sustained overload} fails at once, unless an
+   * earlier attempt may have been applied. With more than 30 s, as for an import, calls wait in a
+   * line of their own, and are not refused because the state machine is slow.
    */
   public TypedClient<C, R> withRetryTime(Duration time) {
     if (time.isNegative() || time.compareTo(MAX_RETRY_TIME) > 0) {

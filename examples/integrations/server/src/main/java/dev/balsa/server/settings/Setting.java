@@ -117,7 +117,7 @@ public enum Setting {
   NODE_ELECTION_TICKS("node.election-ticks", Syntax.INT, "10", "Election timeout"),
   NODE_HEARTBEAT_TICKS("node.heartbeat-ticks", Syntax.INT, "1", "Heartbeat interval"),
   NODE_REQUEST_TIMEOUT(
-      "node.request-timeout", Syntax.DURATION, "5s", "Deadline of commands and reads"),
+      "node.request-timeout", Syntax.DURATION, "5s", "Longest wait for a leader and a quorum"),
   NODE_INBOX_CAPACITY("node.inbox-capacity", Syntax.INT, "16384", "Most open requests"),
   NODE_INBOX_BYTES("node.inbox-bytes", Syntax.SIZE, "64MB", "Most bytes in open proposals"),
   NODE_MAX_COMMAND_BYTES("node.max-command-bytes", Syntax.SIZE, "4MB", "Largest command"),
