@@ -5,7 +5,6 @@ import dev.balsa.raft.backup.FileSink;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -85,23 +84,13 @@ public final class CheckpointFiles {
     return stamps.stream().mapToLong(CheckpointHasher.Stamp::size).sum();
   }
 
+  /** The result is valid only if the group still runs afterwards. */
   public void copyTo(FileSink sink) throws IOException {
     for (CheckpointHasher.Stamp file : stamps) {
       try (InputStream in = Files.newInputStream(directory.resolve(file.name()))) {
         sink.accept(file.name(), file.size(), in);
         file.requireUnchanged(directory);
-      } catch (NoSuchFileException e) {
-        requireRunning();
-        throw e;
       }
-    }
-    requireRunning();
-  }
-
-  /** The group's next instance uses the same directory names for other checkpoints. */
-  private void requireRunning() throws IOException {
-    if (machine.isStopping()) {
-      throw new IOException("the group stopped during its backup; repeat the backup");
     }
   }
 

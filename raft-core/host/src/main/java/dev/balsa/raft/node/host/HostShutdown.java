@@ -43,6 +43,9 @@ public final class HostShutdown implements LoopEnding.Listener {
   private int stopped;
   private int atWork;
 
+  /** The next step, which runs when {@link #atWork} has fallen to 0. */
+  private Runnable whenIdle = () -> {};
+
   HostShutdown(
       HostContext context, LogWorker log, List<HostLoop> loops, GroupTable<GroupLoop<?>> groups) {
     this.loops = loops;
@@ -124,6 +127,7 @@ public final class HostShutdown implements LoopEnding.Listener {
       // Each finishes what it was given before, the log worker above all: what it has not written
       // is not acknowledged, and what it acknowledges is written.
       log.waitNoLonger();
+      whenIdle = this::onWorkersIdle;
       waitFor(context.afterApplies);
       waitFor(context.snapshots);
       if (context.snapshotPool != null) {
@@ -137,17 +141,27 @@ public final class HostShutdown implements LoopEnding.Listener {
   }
 
   private void waitFor(Mailbox worker) {
-    atWork++;
-    worker.add(Task.of(() -> context.control.add(Task.of(this::onWorkerAtRest))));
+    worker.add(newBarrier());
   }
 
-  private void onWorkerAtRest() {
+  private Task newBarrier() {
+    atWork++;
+    return Task.of(() -> context.control.add(Task.of(this::onBarrierPassed)));
+  }
+
+  private void onBarrierPassed() {
     atWork--;
-    if (atWork == 0 && context.transport.isOnlyThread()) {
+    if (atWork == 0) {
+      whenIdle.run();
+    }
+  }
+
+  private void onWorkersIdle() {
+    if (context.transport.isOnlyThread()) {
       // On its own thread the transport could not wait for its snapshot transfers, which use the
       // log.
       context.fetches.add(Task.of(this::closeTransportAndLog));
-    } else if (atWork == 0) {
+    } else {
       closeTransportAndLog();
     }
   }
@@ -166,7 +180,16 @@ public final class HostShutdown implements LoopEnding.Listener {
     }
   }
 
+  /**
+   * The workers may have started a group after its loop had stopped the others. Only that loop can
+   * stop it and have its database closed, and no loop runs once the host is marked as terminated.
+   */
   private void onLogClosed() {
+    whenIdle = this::onLoopsIdle;
+    loops.forEach(loop -> loop.post(newBarrier()));
+  }
+
+  private void onLoopsIdle() {
     context.state.terminated = true;
     groups.all().forEach(group -> group.requests().refuseAll(Runnable::run));
     context.afterApplies.add(Task.of(this::tell));

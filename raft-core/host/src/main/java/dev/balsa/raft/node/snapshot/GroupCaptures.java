@@ -24,6 +24,7 @@ import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.SnapshotStore;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -132,6 +133,30 @@ public final class GroupCaptures {
     all.forEach(capture -> capture.end(refusal(Refusal.Reason.STOPPED, "")));
   }
 
+  /** True before the group's checkpoints are deleted, and before the log is closed. */
+  private boolean isStopping() {
+    return group.isStopped() || context.state.stopping || group.health().hasFailed();
+  }
+
+  private void copy(CheckpointFiles files, FileSink sink) throws IOException {
+    try {
+      files.copyTo(sink);
+    } catch (NoSuchFileException e) {
+      requireRunning();
+      throw e;
+    }
+    requireRunning();
+  }
+
+  /** The group's next instance uses the same directory names for other checkpoints. */
+  private void requireRunning() throws IOException {
+    if (isStopping()) {
+      throw new IOException(
+          "the group stopped during its backup; repeat the backup",
+          refusal(Refusal.Reason.STOPPED, ""));
+    }
+  }
+
   private static RefusedException refusal(Refusal.Reason reason, String detail) {
     return new RefusedException(new Refusal(reason, 0, detail));
   }
@@ -149,7 +174,10 @@ public final class GroupCaptures {
     final CompletableFuture<GroupImage> result = new HostFuture<>(context.threads::isNeededToStop);
 
     void fail(Throwable cause) {
-      group.applies().add(Task.of(() -> end(cause)));
+      // A stop deletes the files under the capture, and the caller must not suspect its disk.
+      boolean isDueToStop = cause instanceof IOException && isStopping();
+      Throwable reported = isDueToStop ? refusal(Refusal.Reason.STOPPED, "") : cause;
+      group.applies().add(Task.of(() -> end(reported)));
     }
 
     void end(Throwable cause) {
@@ -174,7 +202,7 @@ public final class GroupCaptures {
           () ->
               succeed(
                   describe(files.index(), members, files.count(), files.bytes(), lastEntries.get()),
-                  files::copyTo,
+                  sink -> copy(files, sink),
                   deletion);
       if (isShard(members)) {
         finish.run();

@@ -2,9 +2,14 @@
 package dev.balsa.raft.node.durable;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.backup.FileSink;
+import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.contract.Preemption;
 import dev.balsa.raft.node.Agent;
+import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.Tally;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineContext;
@@ -149,5 +154,81 @@ class DurableRaceTest {
     preemption.resume();
 
     assertThat(calls).endsWith("checkpoint", "written", "release", "close");
+  }
+
+  @Test
+  void aDatabaseThatStartsDuringCloseIsClosedThoughItsLoopIsLate() throws Exception {
+    DurableCluster cluster = new DurableCluster(root, 1);
+    cluster.options = options -> options.loops(2);
+    DurableCluster.Peer peer = cluster.start(FileTally::new).leader();
+    FileTally late = new FileTally();
+    Preemption.Action snapshots = hold(peer, "snapshot");
+    var unused = peer.host.groupAsync(2, late, cluster.first());
+    cluster.tick(1);
+    Preemption.Action unusedLog = hold(peer, "log");
+    snapshots.run();
+    assertThat(late.calls).contains("open");
+    peer.host.shutdown();
+    cluster.tick(1);
+
+    // Both loops have stopped their groups. The log worker now passes the new one to the second.
+    peer.held.clear();
+    peer.held.add("loop-2");
+    cluster.tick(5);
+    peer.held.clear();
+    cluster.await(peer.host.terminated());
+
+    assertThat(late.calls).containsOnlyOnce("close");
+  }
+
+  /** Holds the snapshot worker while it writes a backup's checkpoint. */
+  private CompletableFuture<GroupImage> preemptCapture(DurableCluster cluster) throws Exception {
+    DurableCluster.Peer leader = cluster.leader();
+    Preemption.Action snapshots = hold(leader, "snapshot");
+    CompletableFuture<GroupImage> capture = leader.node.capture();
+    cluster.tickUntil(() -> machineOf(leader).tally.calls.contains("checkpoint"));
+    preemption.runToPoint(snapshots);
+    return capture;
+  }
+
+  /** The database's close deletes its checkpoints first, and only then marks itself as closed. */
+  private static void stopUntilCheckpointsAreDeleted(DurableCluster cluster) throws Exception {
+    DurableCluster.Peer leader = cluster.leader();
+    Preemption.Action unusedApply = hold(leader, "apply");
+    var unused = leader.host.stopGroup(1);
+    cluster.tick(2 * NodeOptions.DEFAULTS.electionTicks());
+    FileTrees.delete(leader.directory().resolve("checkpoints"));
+  }
+
+  @Test
+  void aCaptureWhoseCheckpointIsDeletedByAStopIsRefusedAsStopped() throws Exception {
+    DurableCluster cluster = start();
+    DurableCluster.Peer leader = cluster.leader();
+    CompletableFuture<GroupImage> capture = preemptCapture(cluster);
+
+    stopUntilCheckpointsAreDeleted(cluster);
+    preemption.resume();
+    leader.held.clear();
+    cluster.tickUntil(capture::isDone);
+
+    assertThatThrownBy(() -> GroupImage.await(capture))
+        .isInstanceOfSatisfying(
+            RefusedException.class, e -> assertThat(e.reasonName()).isEqualTo("STOPPED"));
+  }
+
+  @Test
+  void aCopyWhoseFilesAreDeletedByAStopNamesTheStop() throws Exception {
+    DurableCluster cluster = start();
+    cluster.write(3);
+    try (GroupImage image = cluster.await(cluster.leader().node.capture())) {
+      stopUntilCheckpointsAreDeleted(cluster);
+
+      assertThatThrownBy(() -> image.copyTo(FileSink.NONE))
+          .isInstanceOf(IOException.class)
+          .hasMessage("the group stopped during its backup; repeat the backup")
+          .cause()
+          .isInstanceOfSatisfying(
+              RefusedException.class, e -> assertThat(e.reasonName()).isEqualTo("STOPPED"));
+    }
   }
 }
