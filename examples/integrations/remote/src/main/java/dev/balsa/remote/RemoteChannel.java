@@ -5,6 +5,7 @@ import dev.balsa.raft.health.CallTrace;
 import dev.balsa.raft.health.Calls;
 import dev.balsa.raft.node.Indexed;
 import dev.balsa.raft.service.OrderedSession;
+import dev.balsa.remote.common.Wire;
 import dev.balsa.remote.proto.Empty;
 import dev.balsa.remote.proto.Request;
 import dev.balsa.remote.proto.Response;
@@ -41,8 +42,7 @@ final class RemoteChannel<C, R> implements OrderedSession.Channel<C, Indexed<R>>
   /** When the oldest open command became the oldest. */
   private volatile long progressNanos;
 
-  private RemoteChannel(
-      RemoteClient<C, R, ?, ?> client, EventLoop loop, long shard, Response opened) {
+  RemoteChannel(RemoteClient<C, R, ?, ?> client, EventLoop loop, long shard, Response opened) {
     this.client = client;
     this.loop = loop;
     this.shard = shard;
@@ -157,17 +157,29 @@ final class RemoteChannel<C, R> implements OrderedSession.Channel<C, Indexed<R>>
 
   @Override
   public CompletableFuture<?> after(Duration pause) {
-    if (client.isClosed()) {
-      return CompletableFuture.failedFuture(
-          new RemoteRefusedException("STOPPED", "the client is closed"));
-    }
     CompletableFuture<Boolean> timer = new ClientFuture<>(loop);
+    if (client.isClosed() || !Wire.post(loop, () -> schedule(timer, pause))) {
+      refuseAsClosed(timer);
+    }
+    return timer;
+  }
+
+  private static void refuseAsClosed(CompletableFuture<?> timer) {
+    timer.completeExceptionally(new RemoteRefusedException("STOPPED", "the client is closed"));
+  }
+
+  /** Called on the loop. */
+  private void schedule(CompletableFuture<Boolean> timer, Duration pause) {
+    // A loop that stops may have cancelled its timers already, and would never end this one.
+    if (client.isClosed()) {
+      refuseAsClosed(timer);
+      return;
+    }
     // A listener, because it also runs when the loop stops and cancels the task.
     var scheduled =
         loop.schedule(() -> {}, pause.toNanos(), TimeUnit.NANOSECONDS)
             .addListener(task -> timer.complete(true));
     var unused = timer.whenComplete((elapsed, failure) -> scheduled.cancel(false));
-    return timer;
   }
 
   @Override

@@ -6,9 +6,9 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.EventExecutor;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -52,11 +52,16 @@ public final class Wire {
         threads, new DefaultThreadFactory(name, true), NioIoHandler.newFactory());
   }
 
-  /** Runs a task on a loop; false if that has stopped. */
-  public static boolean post(Executor loop, Runnable task) {
+  /**
+   * Runs a task on a loop. Returns false if the loop has stopped. The task may then have run or
+   * not, so what the caller does instead must be harmless after it.
+   */
+  public static boolean post(EventExecutor loop, Runnable task) {
     try {
       loop.execute(task);
-      return true;
+      // Netty checks for a stop before it queues the task, and cannot take the task back. If the
+      // loop has stopped in between, the task is neither run nor rejected.
+      return !loop.isShutdown();
     } catch (RejectedExecutionException stopped) {
       return false;
     }
