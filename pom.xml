@@ -116,6 +116,7 @@
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
     <archunit.version>1.5.0</archunit.version>
+    <asm.version>9.10.1</asm.version>
     <jazzer.version>0.24.0</jazzer.version>
     <japicmp.version>0.27.0</japicmp.version>
     <jetcd.version>0.8.7</jetcd.version>

@@ -35,8 +35,9 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run --extended
         env:
-          # Random seeds could fail a change for a fault that it did not cause. nightly.yml runs them.
+          # Random searches could fail a change for a fault that it did not cause. nightly.yml runs them.
           BALSA_SEED_MINUTES: 0
+          BALSA_RACE_MINUTES: 0
 
   # These two jobs have not run yet. So far Windows is tested under Wine, by .ci/windows, and macOS not at all.
   libraries:
