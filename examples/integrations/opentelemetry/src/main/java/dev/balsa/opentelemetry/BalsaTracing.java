@@ -15,6 +15,7 @@ import io.opentelemetry.context.propagation.TextMapGetter;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class BalsaTracing implements CallTracer, AutoCloseable {
+  private static final String SYSTEM = "balsa";
   private static final String TRACEPARENT = "traceparent";
 
   private static final TextMapGetter<String> HEADER =
@@ -63,6 +65,11 @@ public final class BalsaTracing implements CallTracer, AutoCloseable {
 
   @Override
   public Span start(Side side, String name, String traceparent) {
+    return start(side, name, traceparent, Map.of());
+  }
+
+  @Override
+  public Span start(Side side, String name, String traceparent, Map<String, Object> attributes) {
     Instant start = Instant.now();
     SpanKind kind =
         switch (side) {
@@ -72,7 +79,18 @@ public final class BalsaTracing implements CallTracer, AutoCloseable {
         };
     Context parent = side == Side.SERVER ? contextOf(traceparent) : Context.current();
     var builder = tracer.spanBuilder(name).setSpanKind(kind).setParent(parent);
+    builder
+        .setAttribute("rpc.system.name", SYSTEM)
+        .setAttribute("rpc.system", SYSTEM) // its name in earlier versions of the conventions
+        .setAttribute("rpc.method", name)
+        .setAllAttributes(convert(attributes));
     return new Started(builder.setStartTimestamp(start).startSpan(), start);
+  }
+
+  @Override
+  public Executor captureContext() {
+    Context context = Context.current();
+    return task -> context.wrap(task).run();
   }
 
   /** The root if the text is malformed. */
@@ -114,12 +132,22 @@ public final class BalsaTracing implements CallTracer, AutoCloseable {
         Map<String, Object> attributes,
         List<Event> events,
         @Nullable String failure) {
+      end(durationNanos, attributes, events, failure, failure != null);
+    }
+
+    @Override
+    public void end(
+        long durationNanos,
+        Map<String, Object> attributes,
+        List<Event> events,
+        @Nullable String failure,
+        boolean isError) {
       if (!span.isRecording()) {
         return;
       }
       ender.add(
           () -> {
-            span.setAttribute("rpc.system", "balsa").setAllAttributes(convert(attributes));
+            span.setAllAttributes(convert(attributes));
             for (Event event : events) {
               span.addEvent(
                   event.name(),
@@ -127,7 +155,10 @@ public final class BalsaTracing implements CallTracer, AutoCloseable {
                   start.plusNanos(event.sinceStartNanos()));
             }
             if (failure != null) {
-              span.setAttribute("error.type", failure).setStatus(StatusCode.ERROR, failure);
+              span.setAttribute("error.type", failure);
+              if (isError) {
+                span.setStatus(StatusCode.ERROR, failure);
+              }
             }
             span.end(start.plusNanos(durationNanos));
           });

@@ -4,6 +4,7 @@ package dev.balsa.opentelemetry;
 import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
 import static dev.balsa.raft.waiting.Waits.DEADLINE;
 import static dev.balsa.raft.waiting.Waits.await;
+import static dev.balsa.raft.waiting.Waits.awaitValue;
 import static io.opentelemetry.api.common.AttributeKey.longKey;
 import static io.opentelemetry.api.common.AttributeKey.stringKey;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -20,6 +21,7 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.SpanKind;
 import io.opentelemetry.api.trace.StatusCode;
+import io.opentelemetry.context.Context;
 import io.opentelemetry.context.Scope;
 import io.opentelemetry.sdk.trace.data.EventData;
 import io.opentelemetry.sdk.trace.data.SpanData;
@@ -29,7 +31,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -212,6 +217,144 @@ class TracedCallsTest {
     }
     assertThat(exported.spans.toString()).doesNotContain(Long.toString(SECRET));
     assertThat(machines.get(0).hasSeenContext).isFalse();
+  }
+
+  /** Runs an action while {@code apply} is held, so that no call of it can end before it does. */
+  private <T> T whileApplyIsHeld(Callable<T> action) throws Exception {
+    CompletableFuture<Boolean> entered = new CompletableFuture<>();
+    CompletableFuture<Boolean> released = new CompletableFuture<>();
+    machines.get(0).onApply =
+        () -> {
+          entered.complete(true);
+          released.join();
+        };
+    try {
+      var unused = servers.get(0).group().execute(new Add(1));
+      entered.get();
+      return action.call();
+    } finally {
+      released.complete(true);
+    }
+  }
+
+  @Test
+  void aCallThatIsChainedToAnyOtherStaysInTheTraceAndApplyStaysOutside() throws Exception {
+    BalsaTracing tracing = start(1);
+    var group = servers.get(0).group();
+    Add add = new Add(1);
+    try (var client = connect(tracing, 0)) {
+      var session = group.openSession().get();
+      var ordered = group.openOrderedSession().get();
+      var remoteOrdered = client.openOrderedSession().get();
+      for (Supplier<CompletableFuture<?>> first :
+          List.<Supplier<CompletableFuture<?>>>of(
+              () -> group.execute(add),
+              () -> group.execute(new Add(-1)).exceptionally(declined -> null),
+              () -> group.proposeOnce("key", add),
+              () -> group.read(machine -> machine.total),
+              () -> group.readWhen(machine -> machine.total, total -> true, DEADLINE),
+              group::openSession,
+              group::openOrderedSession,
+              () -> session.propose(add),
+              () -> ordered.propose(add),
+              ordered::close,
+              () -> client.execute(add),
+              () -> client.query(new Sum()),
+              () -> client.watch(new Sum()).next(),
+              client::openOrderedSession,
+              () -> remoteOrdered.propose(add))) {
+        Span request = openTelemetry.getTracer("shop").spanBuilder("checkout").startSpan();
+        Callable<CompletableFuture<Span>> chain =
+            () ->
+                first.get().thenCompose(any -> group.execute(add)).thenApply(any -> Span.current());
+        var last = whileApplyIsHeld(request.storeInContext(Context.root()).wrap(chain));
+        await(last::isDone); // a thread that waits in get() may run callbacks itself
+        assertThat(last.get()).isSameAs(request);
+        String parent = request.getSpanContext().getSpanId();
+        await(
+            () ->
+                childrenOf(parent).stream().anyMatch(span -> span.getKind() == SpanKind.INTERNAL));
+      }
+    }
+    assertThat(machines.get(0).hasSeenContext).isFalse();
+  }
+
+  @Test
+  void onAMemberOnlyAFailedCallIsAnError() throws Exception {
+    BalsaTracing tracing = start(1);
+    var group = servers.get(0).group();
+    try (var client = connect(tracing, 0)) {
+      SpanData declined = traced(() -> client.execute(new Add(-1)));
+      assertOutcome(declined, "DECLINED", StatusCode.ERROR);
+      SpanData served =
+          awaitValue(() -> childrenOf(declined.getSpanId()), spans -> !spans.isEmpty()).get(0);
+      assertOutcome(served, "DECLINED", StatusCode.UNSET);
+    }
+    assertOutcome(traced(() -> group.execute(new Add(-1))), "DECLINED", StatusCode.UNSET);
+    assertOutcome(
+        traced(() -> group.read(machine -> List.of().iterator().next())),
+        "java.util.NoSuchElementException",
+        StatusCode.UNSET);
+
+    // The caller's timeout also has to reach the call itself, or its span would not end.
+    String timeout = "java.util.concurrent.TimeoutException";
+    assertOutcome(
+        traced(
+            () ->
+                group
+                    .readAtLeast(Long.MAX_VALUE, machine -> 0)
+                    .orTimeout(1, TimeUnit.MILLISECONDS)),
+        timeout,
+        StatusCode.UNSET);
+    assertOutcome(
+        whileApplyIsHeld(
+            () -> traced(() -> group.execute(new Add(1)).orTimeout(1, TimeUnit.MILLISECONDS))),
+        timeout,
+        StatusCode.ERROR);
+  }
+
+  private static void assertOutcome(SpanData span, String errorType, StatusCode status) {
+    assertThat(span.getAttributes().get(stringKey("error.type"))).isEqualTo(errorType);
+    assertThat(span.getStatus().getStatusCode()).isEqualTo(status);
+  }
+
+  @Test
+  void aSamplerSeesTheAttributesOfTheRpcConventions() throws Exception {
+    try (var client = connect(start(1), 0)) {
+      client.execute(new Add(1)).get();
+    }
+    for (SpanKind kind : List.of(SpanKind.CLIENT, SpanKind.SERVER)) {
+      assertThat(exported.sampled.get(kind).asMap())
+          .containsEntry(stringKey("rpc.system.name"), "balsa")
+          .containsEntry(stringKey("rpc.system"), "balsa")
+          .containsEntry(stringKey("rpc.method"), "command Add");
+    }
+    var ofClient = exported.sampled.get(SpanKind.CLIENT);
+    assertThat(
+            ofClient.get(stringKey("server.address")) + ":" + ofClient.get(longKey("server.port")))
+        .isEqualTo(servers.get(0).remoteAddress());
+  }
+
+  @Test
+  void aContextThatCannotBeRestoredKeepsNoCallFromEnding() throws Exception {
+    BalsaTracing tracing = BalsaTracing.of(openTelemetry);
+    start(
+        1,
+        new CallTracer() {
+          @Override
+          public CallTracer.Span start(Side side, String name, String traceparent) {
+            return tracing.start(side, name, traceparent);
+          }
+
+          @Override
+          public Executor captureContext() {
+            return task -> {
+              throw new IllegalStateException("injected");
+            };
+          }
+        });
+    var call = whileApplyIsHeld(() -> servers.get(0).group().execute(new Add(1)));
+    assertThat(call.get().value()).isEqualTo(2);
   }
 
   @Test

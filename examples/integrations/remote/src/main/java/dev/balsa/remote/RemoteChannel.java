@@ -3,6 +3,7 @@ package dev.balsa.remote;
 
 import dev.balsa.raft.health.CallTrace;
 import dev.balsa.raft.health.Calls;
+import dev.balsa.raft.health.ContextCarrier;
 import dev.balsa.raft.node.Indexed;
 import dev.balsa.raft.service.OrderedSession;
 import dev.balsa.remote.common.Wire;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Threads.</b> Any.
  */
 @NullMarked
-final class RemoteChannel<C, R> implements OrderedSession.Channel<C, Indexed<R>> {
+final class RemoteChannel<C, R> implements OrderedSession.Channel<C, Indexed<R>>, ContextCarrier {
   /** What a server without ordered sessions says, to which the operation looks unset. */
   private static final String OLDER_SERVER =
       "set one of command, query, open_session and close_session";
@@ -70,7 +71,7 @@ final class RemoteChannel<C, R> implements OrderedSession.Channel<C, Indexed<R>>
                     result.completeExceptionally(explain(failure));
                   }
                 });
-    return result;
+    return client.carryContext(result);
   }
 
   private static Throwable explain(Throwable failure) {
@@ -143,6 +144,11 @@ final class RemoteChannel<C, R> implements OrderedSession.Channel<C, Indexed<R>>
         trace.endAs(lastTraced);
       }
     }
+  }
+
+  @Override
+  public <T extends @Nullable Object> CompletableFuture<T> carryContext(CompletableFuture<T> call) {
+    return client.carryContext(call);
   }
 
   @Override

@@ -2,6 +2,7 @@
 package dev.balsa.remote;
 
 import com.google.protobuf.ByteString;
+import dev.balsa.raft.health.CallOutcome;
 import dev.balsa.raft.health.CallTrace;
 import dev.balsa.raft.health.Calls;
 import dev.balsa.raft.node.Indexed;
@@ -23,6 +24,7 @@ import dev.balsa.remote.proto.Response;
 import dev.balsa.remote.proto.WatchRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -102,18 +104,23 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
     this.attemptTimeout = builder.attemptTimeout;
     this.pingTimeout = builder.pingTimeout;
     this.openCalls = new OpenCalls(builder.maxRequests);
-    this.traces =
-        builder.tracer == null
-            ? null
-            : new CallTrace.Factory(
-                builder.tracer,
-                System::nanoTime,
-                failure -> RaftException.from(failure).reasonName());
+    this.traces = builder.tracer == null ? null : tracesOf(builder.tracer, builder.seeds.get(0));
     this.hosts = new Hosts(builder.seeds, builder.tls, builder.isPlaintext, builder.discovers);
     this.watches = new ClientWatches(hosts, builder.maxRequests);
     var unused =
         hosts.loop.scheduleWithFixedDelay(
             this::expire, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  /** The first address stands for the service, because no host is chosen when a span begins. */
+  private static CallTrace.Factory tracesOf(CallTracer tracer, String address) {
+    InetSocketAddress server = Wire.address(address);
+    return new CallTrace.Factory(
+        tracer,
+        System::nanoTime,
+        failure -> RaftException.from(failure).reasonName(),
+        (kind, failure) -> CallOutcome.FAILED,
+        Map.of("server.address", server.getHostString(), "server.port", (long) server.getPort()));
   }
 
   /**
@@ -299,6 +306,11 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
         : traces.start(CallTracer.Side.CLIENT, kind, Calls.typeOf(request), "");
   }
 
+  /** For the calls without a span; see {@code ContextCarrier}. */
+  <T extends @Nullable Object> CompletableFuture<T> carryContext(CompletableFuture<T> call) {
+    return traces == null ? call : traces.carryContext(call);
+  }
+
   /** Watches a query of the only group. */
   public Watch<A> watch(Q query) {
     return watch(0, query);
@@ -338,7 +350,7 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
             throw new RemoteRefusedException("QUERY_FAILED", "the request does not encode: " + e);
           };
     }
-    return new Watch<>(hosts.loop, watches, request, decoder);
+    return new Watch<>(hosts.loop, watches, request, decoder, this::carryContext);
   }
 
   private A answerOf(Response response) {

@@ -2,6 +2,7 @@
 package dev.balsa.remote;
 
 import com.google.protobuf.ByteString;
+import dev.balsa.raft.health.ContextCarrier;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.remote.common.Wire;
 import dev.balsa.remote.proto.Failure;
@@ -46,6 +47,7 @@ public final class Watch<A> implements AutoCloseable {
   private final ClientWatches calls;
   private final Supplier<Request> request;
   private final Function<Response, A> decoder;
+  private final ContextCarrier carrier;
 
   /** The tag of the last answer that was delivered. Belongs to the loop. */
   private ByteString seenTag = ByteString.EMPTY;
@@ -58,11 +60,13 @@ public final class Watch<A> implements AutoCloseable {
       EventLoop loop,
       ClientWatches calls,
       Supplier<Request> request,
-      Function<Response, A> decoder) {
+      Function<Response, A> decoder,
+      ContextCarrier carrier) {
     this.loop = loop;
     this.calls = calls;
     this.request = request;
     this.decoder = decoder;
+    this.carrier = carrier;
   }
 
   /**
@@ -74,7 +78,7 @@ public final class Watch<A> implements AutoCloseable {
   public CompletableFuture<A> next() {
     CompletableFuture<A> future = begin();
     post(future, () -> poll(future, seenTag, answer -> true));
-    return future;
+    return carrier.carryContext(future);
   }
 
   /**
@@ -87,7 +91,7 @@ public final class Watch<A> implements AutoCloseable {
     Objects.requireNonNull(condition, "condition");
     CompletableFuture<A> future = begin();
     post(future, () -> poll(future, ByteString.EMPTY, condition));
-    return future;
+    return carrier.carryContext(future);
   }
 
   /**

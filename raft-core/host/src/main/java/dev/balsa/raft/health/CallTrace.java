@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.NullMarked;
@@ -31,6 +33,8 @@ public final class CallTrace {
   private static final int MAX_RETRY_EVENTS = 32;
 
   private final Factory factory;
+  private final CallTracer.Side side;
+  private final Calls.Kind kind;
   private final CallTracer.Span span;
   private final long start;
   private final Map<String, Object> attributes = new HashMap<>();
@@ -41,17 +45,32 @@ public final class CallTrace {
   private boolean isEnded;
 
   /** Starts the traces of one host or client. */
-  public static final class Factory {
+  public static final class Factory implements ContextCarrier {
     private final CallTracer tracer;
     private final LongSupplier clock;
     private final Function<Throwable, String> reasons;
+    private final BiFunction<Calls.Kind, Throwable, CallOutcome> outcomes;
+    private final Map<String, Object> startAttributes;
     private final AtomicBoolean hasThrown = new AtomicBoolean();
 
-    /** {@code reasons} names a failure without its message, which may quote a command. */
-    public Factory(CallTracer tracer, LongSupplier clock, Function<Throwable, String> reasons) {
+    /**
+     * Creates the factory.
+     *
+     * @param reasons names a failure without its message, which may quote a command
+     * @param outcomes how the metrics count a failure
+     * @param startAttributes what every span has from its start
+     */
+    public Factory(
+        CallTracer tracer,
+        LongSupplier clock,
+        Function<Throwable, String> reasons,
+        BiFunction<Calls.Kind, Throwable, CallOutcome> outcomes,
+        Map<String, Object> startAttributes) {
       this.tracer = tracer;
       this.clock = clock;
       this.reasons = reasons;
+      this.outcomes = outcomes;
+      this.startAttributes = startAttributes;
     }
 
     /** Returns null if the tracer has failed. */
@@ -59,11 +78,50 @@ public final class CallTrace {
         CallTracer.Side side, Calls.Kind kind, Class<?> type, String traceparent) {
       String name = (kind == Calls.Kind.COMMAND ? "command " : "query ") + TypeNames.of(type);
       try {
-        return new CallTrace(this, tracer.start(side, name, traceparent));
+        return new CallTrace(
+            this, side, kind, tracer.start(side, name, traceparent, startAttributes));
       } catch (RuntimeException | LinkageError e) {
         onThrown(e);
         return null;
       }
+    }
+
+    @Override
+    public <T extends @Nullable Object> CompletableFuture<T> carryContext(
+        CompletableFuture<T> call) {
+      if (call.isDone()) {
+        return call;
+      }
+      Executor context;
+      try {
+        context = tracer.captureContext();
+      } catch (RuntimeException | LinkageError e) {
+        onThrown(e);
+        return call;
+      }
+      CompletableFuture<T> carried = call.newIncompleteFuture();
+      var unused =
+          call.handle(
+              (result, failure) -> runIn(context, () -> complete(carried, result, failure)));
+      // A caller that cancels its future, or lets it time out, ends a query that way.
+      unused =
+          carried.handle((result, failure) -> call.isDone() || complete(call, result, failure));
+      return carried;
+    }
+
+    private boolean runIn(Executor context, Runnable completion) {
+      try {
+        context.execute(completion);
+      } catch (RuntimeException | LinkageError e) {
+        onThrown(e);
+        completion.run(); // a faulty tracer must not keep a call from ending
+      }
+      return true;
+    }
+
+    private static <T extends @Nullable Object> boolean complete(
+        CompletableFuture<T> future, T result, @Nullable Throwable failure) {
+      return failure == null ? future.complete(result) : future.completeExceptionally(failure);
     }
 
     private void onThrown(Throwable thrown) {
@@ -73,23 +131,40 @@ public final class CallTrace {
     }
   }
 
-  private CallTrace(Factory factory, CallTracer.Span span) {
+  private CallTrace(Factory factory, CallTracer.Side side, Calls.Kind kind, CallTracer.Span span) {
     this.factory = factory;
+    this.side = side;
+    this.kind = kind;
     this.span = span;
     this.start = factory.clock.getAsLong();
   }
 
-  /** Ends {@code trace}, if there is one, with the call. Returns {@code call}. */
-  public static <F extends CompletableFuture<?>> F endWith(@Nullable CallTrace trace, F call) {
-    if (trace != null) {
-      var unused =
-          call.handle(
-              (result, failure) -> {
-                trace.end(failure == null ? null : trace.factory.reasons.apply(failure));
-                return true;
-              });
+  /**
+   * Ends {@code trace}, if there is one, with the call. Returns the future for the caller, as
+   * {@link ContextCarrier#carryContext} does.
+   */
+  public static <T extends @Nullable Object> CompletableFuture<T> endWith(
+      @Nullable CallTrace trace, CompletableFuture<T> call) {
+    if (trace == null) {
+      return call;
     }
-    return call;
+    CompletableFuture<T> carried = trace.factory.carryContext(call);
+    // The last callback that is added runs first, so the span does not include the caller's.
+    trace.endAfter(call);
+    return carried;
+  }
+
+  private void endAfter(CompletableFuture<?> call) {
+    var unused =
+        call.handle(
+            (result, failure) -> {
+              if (failure == null) {
+                end(null, CallOutcome.SERVED);
+              } else {
+                end(factory.reasons.apply(failure), factory.outcomes.apply(kind, failure));
+              }
+              return true;
+            });
   }
 
   /** What a client sends to the server; empty if there is nothing. */
@@ -171,22 +246,28 @@ public final class CallTrace {
   /** Ends a call of an ordered session, whose outcome is that of its last attempt, if any. */
   public void endAs(@Nullable CompletableFuture<?> lastAttempt) {
     if (lastAttempt != null && lastAttempt.isDone()) {
-      var unused = endWith(this, lastAttempt);
+      endAfter(lastAttempt);
     } else {
-      end(lastAttempt == null ? "NOT_SENT" : "OUTCOME_UNKNOWN");
+      end(
+          lastAttempt == null ? "NOT_SENT" : "OUTCOME_UNKNOWN",
+          lastAttempt == null ? CallOutcome.INVALID : CallOutcome.FAILED);
     }
   }
 
   /** Only the first call counts. {@code failure} is null if the call was served. */
-  public void end(@Nullable String failure) {
+  public void end(@Nullable String failure, CallOutcome outcome) {
     synchronized (this) {
       if (isEnded) {
         return;
       }
       isEnded = true;
     }
+    // As in the metrics, a query that waits for the caller's condition is never the member's
+    // failure.
+    boolean isFailed = outcome == CallOutcome.FAILED && kind != Calls.Kind.WAITING_QUERY;
+    boolean isError = side == CallTracer.Side.CLIENT ? failure != null : isFailed;
     try {
-      span.end(factory.clock.getAsLong() - start, attributes, events, failure);
+      span.end(factory.clock.getAsLong() - start, attributes, events, failure, isError);
     } catch (RuntimeException | LinkageError e) {
       factory.onThrown(e);
     }

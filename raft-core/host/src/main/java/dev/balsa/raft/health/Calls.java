@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Threads.</b> Any.
  */
 @NullMarked
-public interface Calls {
+public interface Calls extends ContextCarrier {
   /** What a call asks for. */
   enum Kind {
     COMMAND,

@@ -3,6 +3,7 @@ package dev.balsa.raft.spi;
 
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -52,6 +53,21 @@ public interface CallTracer {
         Map<String, Object> attributes,
         List<Event> events,
         @Nullable String failure);
+
+    /**
+     * The method that Balsa calls to end the span; by default it calls the other.
+     *
+     * @param isError in a client, whether the call has a failure; on a member, whether the metrics
+     *     count it as failed, which excludes a command that the state machine has declined
+     */
+    default void end(
+        long durationNanos,
+        Map<String, Object> attributes,
+        List<Event> events,
+        @Nullable String failure,
+        boolean isError) {
+      end(durationNanos, attributes, events, failure);
+    }
   }
 
   /**
@@ -62,4 +78,22 @@ public interface CallTracer {
    *     is malformed; otherwise empty
    */
   Span start(Side side, String name, String traceparent);
+
+  /**
+   * The method that Balsa calls to begin a span; by default it calls the other.
+   *
+   * @param attributes the strings and longs that are known already, for a sampler
+   */
+  default Span start(Side side, String name, String traceparent, Map<String, Object> attributes) {
+    return start(side, name, traceparent);
+  }
+
+  /**
+   * Captures the calling thread's trace context. The executor must run a task at once, on the
+   * thread that passes it, with that context as the current one. Balsa completes the call's future
+   * through it. By default it sets no context.
+   */
+  default Executor captureContext() {
+    return Runnable::run;
+  }
 }

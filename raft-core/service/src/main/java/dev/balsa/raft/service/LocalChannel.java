@@ -3,6 +3,7 @@ package dev.balsa.raft.service;
 
 import dev.balsa.raft.health.CallTrace;
 import dev.balsa.raft.health.Calls;
+import dev.balsa.raft.health.ContextCarrier;
 import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.load.Origin;
 import dev.balsa.raft.load.Source;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Threads.</b> Any.
  */
 @NullMarked
-final class LocalChannel<C, R> implements OrderedSession.Channel<C, Applied<R>> {
+final class LocalChannel<C, R> implements OrderedSession.Channel<C, Applied<R>>, ContextCarrier {
   private static final long IDLE_NANOS = Duration.ofSeconds(2).toNanos();
 
   private final TypedClient<C, R> client;
@@ -79,6 +80,11 @@ final class LocalChannel<C, R> implements OrderedSession.Channel<C, Applied<R>> 
         return track(attempt);
       }
     };
+  }
+
+  @Override
+  public <T extends @Nullable Object> CompletableFuture<T> carryContext(CompletableFuture<T> call) {
+    return calls.carryContext(call);
   }
 
   @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.health.ContextCarrier;
 import dev.balsa.raft.node.RaftException;
 import java.time.Duration;
 import java.util.Objects;
@@ -158,7 +159,12 @@ public final class OrderedSession<C, T> {
     // After sending, so that it derives from an attempt and refuses a wait that would deadlock.
     CompletableFuture<T> future = queue.futureOf(entry);
     deliver();
-    return future;
+    return carryContext(future);
+  }
+
+  private <U extends @Nullable Object> CompletableFuture<U> carryContext(
+      CompletableFuture<U> call) {
+    return channel instanceof ContextCarrier carrier ? carrier.carryContext(call) : call;
   }
 
   private void markUsed() {
@@ -193,7 +199,7 @@ public final class OrderedSession<C, T> {
   public CompletableFuture<@Nullable Void> flush() {
     CompletableFuture<@Nullable Void> result = queue.flush();
     deliver();
-    return result;
+    return carryContext(result);
   }
 
   /** Whether further commands are refused, because the session has ended or was closed. */
@@ -214,7 +220,7 @@ public final class OrderedSession<C, T> {
     CompletableFuture<@Nullable Void> result = queue.close();
     forward(closed.isCompletedExceptionally() ? Call.guarded(channel::close) : closed, result);
     deliver();
-    return result;
+    return carryContext(result);
   }
 
   private void send() {

@@ -566,7 +566,9 @@ public final class TypedClient<C, R> {
           Objects.requireNonNull(lookup).get(),
           node -> of(commands, node).start(request, retryFor, choice, answer));
     }
-    return startOn(choice.apply(route), request, retryFor, answer);
+    RaftNode<Applied<R>> first = choice.apply(route);
+    CompletableFuture<T> call = startOn(first, request, retryFor, answer);
+    return isCounted ? HealthAccess.callsOf(first).carryContext(call) : call;
   }
 
   private <T extends @Nullable Object> CompletableFuture<T> startOn(

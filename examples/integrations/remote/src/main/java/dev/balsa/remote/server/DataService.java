@@ -391,7 +391,9 @@ final class DataService extends DataGrpc.DataImplBase {
         failure = Failures.of(thrown);
       }
       if (trace != null) {
-        trace.end(failure == null ? null : failure.getReason());
+        trace.end(
+            failure == null ? null : failure.getReason(),
+            PortMeters.outcomeOf(kind, failure, System.nanoTime() - startNanos));
       }
       inFlight.leave();
       from.requests.decrementAndGet();

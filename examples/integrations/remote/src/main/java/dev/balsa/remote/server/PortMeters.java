@@ -61,8 +61,7 @@ final class PortMeters {
       clients.lockouts.end();
     }
     if (calls != null) {
-      calls.count(
-          kind, failure == null ? CallOutcome.SERVED : outcomeOf(kind, failure, nanos), nanos);
+      calls.count(kind, outcomeOf(kind, failure, nanos), nanos);
     }
   }
 
@@ -72,7 +71,10 @@ final class PortMeters {
     }
   }
 
-  private static CallOutcome outcomeOf(Calls.Kind kind, Failure failure, long nanos) {
+  static CallOutcome outcomeOf(Calls.Kind kind, @Nullable Failure failure, long nanos) {
+    if (failure == null) {
+      return CallOutcome.SERVED;
+    }
     // The client has given up on a query. With a very short deadline, that is its own choice.
     if (failure.getReason().equals("UNREACHABLE")) {
       return nanos >= MIN_TIMEOUT_NANOS ? CallOutcome.FAILED : CallOutcome.REDIRECTED;

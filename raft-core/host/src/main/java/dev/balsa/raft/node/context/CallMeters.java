@@ -16,6 +16,7 @@ import dev.balsa.raft.spi.CallTracer.Side;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -61,7 +62,14 @@ public final class CallMeters implements Calls {
     this.traces =
         options
             .tracer()
-            .map(tracer -> new CallTrace.Factory(tracer, clock::nanoTime, CallMeters::reasonOf))
+            .map(
+                tracer ->
+                    new CallTrace.Factory(
+                        tracer,
+                        clock::nanoTime,
+                        CallMeters::reasonOf,
+                        CallMeters::outcomeOf,
+                        Map.of()))
             .orElse(null);
     this.failures = new Streak(clock::nanoTime, Duration.ofMinutes(1));
     this.exceptions = new Streak(clock::nanoTime, Duration.ofMinutes(5));
@@ -79,7 +87,10 @@ public final class CallMeters implements Calls {
       var unused =
           call.handle(
               (result, failure) -> {
-                count(kind, outcomeOf(group, kind, failure), clock.nanoTime() - startNanos);
+                if (failure != null && isThrownByQuery(kind, failure)) {
+                  onQueryThrew(group, failure);
+                }
+                count(kind, outcomeOf(kind, failure), clock.nanoTime() - startNanos);
                 return true;
               });
     }
@@ -103,6 +114,11 @@ public final class CallMeters implements Calls {
     return trace;
   }
 
+  @Override
+  public <T extends @Nullable Object> CompletableFuture<T> carryContext(CompletableFuture<T> call) {
+    return traces == null ? call : traces.carryContext(call);
+  }
+
   private static String reasonOf(Throwable failure) {
     return failure instanceof RaftException known
         ? known.reasonName()
@@ -120,21 +136,23 @@ public final class CallMeters implements Calls {
     }
   }
 
-  private CallOutcome outcomeOf(long group, Kind kind, @Nullable Throwable failure) {
+  private static CallOutcome outcomeOf(Kind kind, @Nullable Throwable failure) {
     if (failure == null) {
       return CallOutcome.SERVED;
     } else if (failure instanceof CancellationException) {
       return CallOutcome.REDIRECTED;
     }
-    RaftException known = RaftException.from(failure);
-    // A caller's orTimeout completes the call's own future.
-    if (kind == Kind.COMMAND
-        || failure instanceof RaftException
-        || failure instanceof TimeoutException) {
-      return CallOutcome.of(known.reasonName());
-    }
-    onQueryThrew(group, failure);
-    return CallOutcome.INVALID;
+    return isThrownByQuery(kind, failure)
+        ? CallOutcome.INVALID
+        : CallOutcome.of(RaftException.from(failure).reasonName());
+  }
+
+  private static boolean isThrownByQuery(Kind kind, Throwable failure) {
+    // A caller's cancel or orTimeout completes the call's own future.
+    return kind != Kind.COMMAND
+        && !(failure instanceof RaftException
+            || failure instanceof CancellationException
+            || failure instanceof TimeoutException);
   }
 
   @Override
