@@ -15,6 +15,8 @@ updates:
         update-types: [version-update:semver-major, version-update:semver-minor]
       - dependency-name: com.h2database:h2
         update-types: [version-update:semver-major, version-update:semver-minor]
+      # balsa-opentelemetry depends on the oldest supported API. Raise opentelemetry.version, for its tests, by hand.
+      - dependency-name: io.opentelemetry:*
       # The starter and the JDBC tests build on Spring Boot 3.5, the oldest supported version.
       - dependency-name: org.springframework.boot:*
         update-types: [version-update:semver-major]

@@ -17,6 +17,8 @@
   <properties>
     <release.skip>false</release.skip>
     <test.compiler>${quick.compiler}</test.compiler>
+    <!-- That of Spring Boot 3.5. A newer API would stop the spans of an application with an older SDK. -->
+    <opentelemetry.minimum.version>1.49.0</opentelemetry.minimum.version>
   </properties>
 
   <dependencies>
@@ -27,12 +29,12 @@
     <dependency>
       <groupId>io.opentelemetry</groupId>
       <artifactId>opentelemetry-api</artifactId>
-      <version>${opentelemetry.version}</version>
+      <version>${opentelemetry.minimum.version}</version>
     </dependency>
     <dependency>
       <groupId>io.opentelemetry</groupId>
       <artifactId>opentelemetry-sdk</artifactId>
-      <version>${opentelemetry.version}</version>
+      <version>${opentelemetry.minimum.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -61,6 +63,32 @@
             </manifestEntries>
           </archive>
         </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- The same tests, with the newest API and SDK in place of the oldest. -->
+            <id>newest-opentelemetry</id>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <reportNameSuffix>newest</reportNameSuffix>
+              <classpathDependencyExcludes>
+                <exclude>io.opentelemetry:*</exclude>
+              </classpathDependencyExcludes>
+              <additionalClasspathDependencies>
+                <dependency>
+                  <groupId>io.opentelemetry</groupId>
+                  <artifactId>opentelemetry-sdk</artifactId>
+                  <version>${opentelemetry.version}</version>
+                </dependency>
+              </additionalClasspathDependencies>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>
