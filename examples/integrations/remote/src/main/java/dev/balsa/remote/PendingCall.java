@@ -39,6 +39,9 @@ final class PendingCall {
   /** Its number in the client's own session; null while it has none. */
   SessionWindow.@Nullable Numbered<PendingCall> numbered;
 
+  /** When it got that number, by the wall clock. */
+  long numberedMillis;
+
   /** It is in the queue of that session's window. */
   boolean isQueued;
 

@@ -300,7 +300,10 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
   }
 
   private Response.Builder withWindow(RaftNode<?> node) {
-    return from(node).setMaxUnacknowledged(limitsOf(node).maxUnacknowledged());
+    var limits = limitsOf(node);
+    return from(node)
+        .setMaxUnacknowledged(limits.maxUnacknowledged())
+        .setTimeToLiveMillis(limits.timeToLive().toMillis());
   }
 
   private Response.Builder from(RaftNode<?> node) {
