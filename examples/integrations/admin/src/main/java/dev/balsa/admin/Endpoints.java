@@ -145,6 +145,9 @@ final class Endpoints {
 
   /** A redial avoids the JVM's DNS cache, and takes the name's addresses in turn. */
   private static NettyChannelBuilder dial(String host, int port, int redials) {
+    if (host.contains("_")) {
+      return UnderscoreResolver.channelTo(host, port, redials);
+    }
     try {
       if (redials > 0) {
         List<InetAddress> found = HostNames.system(System::nanoTime).resolve(host);
@@ -201,7 +204,7 @@ final class Endpoints {
           withoutResumption(
               GrpcSslContexts.forClient()
                   .keyManager(tls.keyManager())
-                  .trustManager(tls.trustManager())
+                  .trustManager(UnderscoreHostCheck.forHost(host, tls.trustManager()))
                   .build()));
     } catch (IOException e) {
       throw new IllegalArgumentException("cannot use --cacert, --cert and --key: " + e, e);

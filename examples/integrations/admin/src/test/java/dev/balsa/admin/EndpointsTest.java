@@ -3,8 +3,11 @@ package dev.balsa.admin;
 
 import static dev.balsa.raft.waiting.Waits.awaitSuccess;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.netty.tls.Certificates;
 import dev.balsa.remote.Authorizer;
+import dev.balsa.remote.RemoteServer;
 import dev.balsa.remote.ResumingServer;
 import dev.balsa.remote.TestCa;
 import dev.balsa.remote.TestCluster;
@@ -70,5 +73,53 @@ class EndpointsTest {
       System.clearProperty("jdk.net.hosts.file");
       endpoints.close();
     }
+  }
+
+  @Test
+  @Tag("slow")
+  void aNameMayHaveAnUnderscoreAndTheCertificateMustListIt(@TempDir Path directory)
+      throws Exception {
+    TestCa ca = new TestCa(directory);
+    Path ops = ca.pem("CN=ops");
+    Certificates tls = ca.certificatesOfHost("shop_desk_1.invalid");
+    Endpoints plain = CommandLine.populateCommand(new Endpoints(), "--plaintext");
+    Endpoints secure =
+        CommandLine.populateCommand(
+            new Endpoints(), "--cacert=" + ca.file, "--cert=" + ops, "--key=" + ops);
+    try (TestCluster cluster = new TestCluster()) {
+      var host =
+          cluster
+              .start(directory, 1, false, settings -> settings.authorizer(Authorizer.ALLOW_ALL))
+              .host(1);
+      Path hosts =
+          Files.writeString(
+              directory.resolve("hosts"), "127.0.0.1 shop_desk_1.invalid shop_desk_2.invalid\n");
+      System.setProperty("jdk.net.hosts.file", hosts.toString());
+      assertThat(inspect(plain, host.server, "shop_desk_1.invalid").getId()).isEqualTo(1);
+      assertThatThrownBy(() -> inspect(plain, host.server, "shop_desk_3.invalid"))
+          .hasMessageContaining("UNAVAILABLE: Unable to resolve host shop_desk_3.invalid");
+
+      try (RemoteServer server =
+          host.builder()
+              .authorizer(Authorizer.ALLOW_ALL)
+              .tls(tls.keyManager(), tls.trustManager())
+              .start()) {
+        assertThat(inspect(secure, server, "shop_desk_1.invalid").getId()).isEqualTo(1);
+        assertThatThrownBy(() -> inspect(secure, server, "shop_desk_2.invalid"))
+            .hasStackTraceContaining("no subject alternative name matches shop_desk_2.invalid");
+      }
+    } finally {
+      System.clearProperty("jdk.net.hosts.file");
+      plain.close();
+      secure.close();
+    }
+  }
+
+  private static HostReport inspect(Endpoints endpoints, RemoteServer server, String name)
+      throws Exception {
+    return endpoints
+        .stub(server.address().replace("127.0.0.1", name))
+        .inspect(Target.getDefaultInstance())
+        .get();
   }
 }

@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class AddressLookup extends NameResolver.Factory {
+  /** A placeholder for the channel's target, in which gRPC would reject an underscore. */
+  static final String TARGET = "dns:///balsa";
+
   private final HostNames names = HostNames.system(System::nanoTime);
   private final String host;
   private final int port;
@@ -95,7 +98,8 @@ final class AddressLookup extends NameResolver.Factory {
       /** The server's certificate is verified against this name. */
       @Override
       public String getServiceAuthority() {
-        return NetUtil.toSocketAddressString(host, port);
+        // gRPC cannot split the port from a name with an underscore.
+        return host.contains("_") ? host : NetUtil.toSocketAddressString(host, port);
       }
 
       /** Only once, because the channel is closed at its first failure. */

@@ -24,7 +24,9 @@ public interface Authorizer {
     COMMAND,
     /** Run a query. */
     QUERY,
-    /** List hosts, groups, members and repairs. */
+    /**
+     * List hosts, groups, members and repairs. The notices show other callers' names and addresses.
+     */
     INSPECT,
     /**
      * Change membership, leadership, placement or versions; take a snapshot; check, replace or

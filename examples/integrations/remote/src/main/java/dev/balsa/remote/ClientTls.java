@@ -19,10 +19,11 @@ import org.jspecify.annotations.NullMarked;
 record ClientTls(Supplier<KeyManager> keys, Supplier<TrustManager> servers) {
   private static final List<String> KEY_TYPES = List.of("EC", "RSA", "RSASSA-PSS", "EdDSA");
 
-  ChannelCredentials credentials() {
+  ChannelCredentials credentials(String host) {
+    TrustManager trust = Objects.requireNonNull(servers.get(), "the trust manager is null");
     return TlsChannelCredentials.newBuilder()
         .keyManager(Objects.requireNonNull(keys.get(), "the key manager is null"))
-        .trustManager(Objects.requireNonNull(servers.get(), "the trust manager is null"))
+        .trustManager(UnderscoreHostCheck.forHost(host, trust))
         .build();
   }
 

@@ -32,8 +32,8 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +57,9 @@ final class Connection implements StreamObserver<ResponseBatch> {
 
   /** A ping timeout below this asks for a fast failover, so it also replaces that interval. */
   private static final Duration SHORT_PING_TIMEOUT = Duration.ofSeconds(1);
+
+  /** Finds a host that has vanished without closing its connection, at a negligible cost. */
+  private static final Duration IDLE_PING = Duration.ofMinutes(1);
 
   private static final Duration UNUSED = Duration.ofSeconds(1);
   private static final Duration UNUSED_AFTER_SUCCESS = Duration.ofMinutes(1);
@@ -117,14 +120,14 @@ final class Connection implements StreamObserver<ResponseBatch> {
   }
 
   @SuppressWarnings("deprecation") // the alternative is a resolver that is registered JVM-wide
-  void open(Supplier<ChannelCredentials> credentials, AddressRotation rotation) {
+  void open(Function<String, ChannelCredentials> credentials, AddressRotation rotation) {
     try {
       InetSocketAddress target = Wire.address(address);
       lookup = new AddressLookup(target, rotation, this::onError);
       // Each channel has its own TLS context and makes one connection, so no session is resumed.
       channel =
-          NettyChannelBuilder.forAddress(
-                  target.getHostString(), target.getPort(), credentials.get())
+          NettyChannelBuilder.forTarget(
+                  AddressLookup.TARGET, credentials.apply(target.getHostString()))
               .nameResolverFactory(lookup)
               .eventLoopGroup(hosts.loop)
               .channelFactory(NioSocketChannel::new)
@@ -385,6 +388,13 @@ final class Connection implements StreamObserver<ResponseBatch> {
     if (liveness.isOverdue(patience, sentBytes)) {
       sent.values().forEach(each -> each.attempt().call().silences++);
       close("no answer to a ping within pingTimeout=" + pingTimeout.toMillis() + " ms");
+    }
+  }
+
+  /** A server of an earlier release also names the current hosts only with an answer. */
+  void pingIfIdle() {
+    if (liveness.isIdleFor(IDLE_PING)) {
+      ping();
     }
   }
 

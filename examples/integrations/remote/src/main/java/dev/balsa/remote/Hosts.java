@@ -18,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -162,7 +163,8 @@ final class Hosts {
     Connection connection = new Connection(address, certificates, this);
     endpoint.connections.add(connection);
     connection.open(
-        tls != null ? tls::credentials : InsecureChannelCredentials::create, endpoint.rotation);
+        tls != null ? tls::credentials : host -> InsecureChannelCredentials.create(),
+        endpoint.rotation);
     endpoint.onDialed();
     calmTicks = 0;
     return connection;
@@ -343,6 +345,9 @@ final class Hosts {
       connection.checkAlive(pingTimeout);
       // Afterwards, or its ping would count as one tick old at once.
       connection.checkParked(attemptTimeout, pingTimeout, System.nanoTime());
+      if (discovers) {
+        connection.pingIfIdle();
+      }
     }
     if (++ticks % RENEWAL_CHECK_TICKS == 0) {
       dialWithRenewedCertificates();
@@ -350,6 +355,7 @@ final class Hosts {
     discardSpareOfSameHost();
     if (++calmTicks * RemoteClient.TICK_MILLIS >= Endpoint.PROBE_MILLIS) {
       dialSpare();
+      redialIfDisconnected();
     }
     endpoints.values().forEach(Endpoint::trim);
     endpoints
@@ -371,15 +377,29 @@ final class Hosts {
     List<Connection> open = connections();
     if (open.size() == 1 && open.get(0).isReady()) {
       Connection used = open.get(0);
-      // At random, or the spares of all clients would fill one host's maxConnections.
-      List<String> candidates = new ArrayList<>(known);
-      Collections.shuffle(candidates);
-      candidates.stream()
-          .filter(address -> !address.equals(used.address) && !isAt(endpoint(address).hostId, used))
-          .filter(address -> endpoint(address).isProbeDue(ticks))
-          .min(Comparator.comparing(address -> endpoint(address).isFailing))
-          .ifPresent(this::maybeConnectInBackground);
+      dialAnyInBackground(
+          address -> !address.equals(used.address) && !isAt(endpoint(address).hostId, used));
     }
+  }
+
+  /**
+   * Only over a connection does an idle client learn that the hosts it knows are being replaced.
+   */
+  private void redialIfDisconnected() {
+    if (discovers && foundingId != 0 && connections().isEmpty()) {
+      dialAnyInBackground(address -> true);
+    }
+  }
+
+  private void dialAnyInBackground(Predicate<String> isWanted) {
+    // At random, or the connections of all clients would fill one host's maxConnections.
+    List<String> candidates = new ArrayList<>(known);
+    Collections.shuffle(candidates);
+    candidates.stream()
+        .filter(isWanted)
+        .filter(address -> endpoint(address).isProbeDue(ticks))
+        .min(Comparator.comparing(address -> endpoint(address).isFailing))
+        .ifPresent(this::maybeConnectInBackground);
   }
 
   /** Only the host's answer shows that two addresses are its own. */

@@ -55,6 +55,7 @@ class CallerReportsTest extends RemoteFixture {
     assertThat(notices)
         .singleElement()
         .asString()
-        .contains("\"127.0.0.1\" with ", "of apply, mostly Long");
+        .contains("\"127.0.0.1\" with ", "of apply, mostly Long")
+        .containsPattern("mostly Long \\(\\d+ % from 127.0.0.1:\\d+\\)");
   }
 }

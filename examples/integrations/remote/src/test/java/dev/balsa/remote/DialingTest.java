@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
+import static dev.balsa.raft.waiting.GroupWaits.awaitServed;
 import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.remote.common.Failures;
 import dev.balsa.remote.proto.RequestBatch;
@@ -170,8 +173,50 @@ class DialingTest extends RemoteFixture {
     }
   }
 
+  @Test
+  @Tag("slow")
+  void anIdleClientLearnsOfANewHostAndConnectsToItWhenItsOwnIsGone() throws Exception {
+    var first = single(server -> server);
+    Hosts hosts = hostsAt(/* discovers= */ true, first.address);
+    Connection idle = connect(hosts, first.address);
+
+    var added = cluster.join();
+    Member learner = Member.of(2, added.peerAddress).withClientAddress(added.address);
+    awaitServed(() -> first.node.changeMembership(MembershipChange.none().addLearner(learner)));
+    // Without ticks the client sends nothing, not even a ping. It probes only a known address.
+    await(() -> onLoop(hosts, () -> hosts.probe(added.address)) != null);
+
+    hosts.loop.submit(() -> hosts.connections().forEach(each -> each.close("lost"))).get();
+    first.server.close();
+    assertThat(onLoop(hosts, idle::isClosed)).isTrue();
+    await(
+        () -> {
+          afterTicks(hosts, 10);
+          return onLoop(hosts, hosts::ready).stream()
+              .anyMatch(each -> each.address.equals(added.address));
+        });
+  }
+
+  @Test
+  @Tag("slow")
+  void anIdleClientLeavesAHostThatHasVanishedAfterAMinute() throws Exception {
+    Relay relay = closing(new Relay(single(server -> server).server.port()));
+    Hosts hosts = hostsAt(/* discovers= */ true, relay.address());
+    Connection idle = connect(hosts, relay.address());
+    relay.dropsResponses = true;
+
+    afterTicks(hosts, 600);
+    assertThat(onLoop(hosts, idle::isClosed)).isFalse();
+    afterTicks(hosts, 11);
+    assertThat(onLoop(hosts, idle::isClosed)).isTrue();
+  }
+
   private Hosts hostsAt(String... addresses) {
-    Hosts hosts = new Hosts(List.of(addresses), null, false, false);
+    return hostsAt(/* discovers= */ false, addresses);
+  }
+
+  private Hosts hostsAt(boolean discovers, String... addresses) {
+    Hosts hosts = new Hosts(List.of(addresses), null, false, discovers);
     closing(
         () -> {
           hosts.loop.submit(hosts::close).get();

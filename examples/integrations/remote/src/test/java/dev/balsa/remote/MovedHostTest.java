@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE;
 import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -20,6 +21,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A name changes its address. The JVM does not know this hosts file, so its cache cannot help. */
 @Isolated
@@ -103,6 +106,35 @@ class MovedHostTest extends RemoteFixture {
 
     assertRefused(client(to.apply("pod-1.invalid").timeout(Duration.ofSeconds(2))).propose(1L), "");
     assertThat(cluster.host(1).machine.total).isEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"desk_1.shop.invalid", "*.shop.invalid"})
+  void aNameMayHaveAnUnderscoreAndTheCertificateMustListIt(String listed) throws Exception {
+    Files.writeString(hosts, "127.0.0.1 desk_1.shop.invalid desk_1.bank.invalid\n");
+    var plain = RemoteClient.builder("desk_1.shop.invalid:" + port).plaintext();
+    assertThat(client(plain.timeout(DEADLINE)).query("total").get()).isZero();
+
+    TestCa ca = new TestCa(directory);
+    Certificates tls = ca.certificatesOfHost(listed);
+    RemoteServer server =
+        closing(cluster.host(1).builder().tls(tls.keyManager(), tls.trustManager()).start());
+    Function<String, RemoteClient.Builder> to =
+        name ->
+            RemoteClient.builder(server.address().replace("127.0.0.1", name))
+                .discovery(false)
+                .tls(tls.keyManager(), tls.trustManager());
+    assertThat(client(to.apply("desk_1.shop.invalid").timeout(DEADLINE)).query("total").get())
+        .isZero();
+    awaitRefusal(
+        to.apply("desk_1.bank.invalid"), "no subject alternative name matches desk_1.bank.invalid");
+    var otherCa = ca.certificates("CN=app", new TestCa(directory)).trustManager();
+    awaitRefusal(to.apply("desk_1.shop.invalid").tls(tls.keyManager(), otherCa), "PKIX");
+  }
+
+  private void awaitRefusal(RemoteClient.Builder builder, String text) {
+    var client = client(builder.timeout(Duration.ofMillis(200)));
+    await(() -> client.query("total").handle((sum, e) -> e.toString()).get().contains(text));
   }
 
   @Test

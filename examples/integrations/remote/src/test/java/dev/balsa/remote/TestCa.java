@@ -4,6 +4,8 @@ package dev.balsa.remote;
 import dev.balsa.raft.netty.tls.Certificates;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -48,7 +50,10 @@ public final class TestCa {
 
   /** One file with a new key and its certificate. */
   public Path pem(String subject) throws Exception {
-    X509Bundle issued = issue(subject);
+    return write(issue(subject));
+  }
+
+  private Path write(X509Bundle issued) throws Exception {
     return Files.writeString(
         Files.createTempFile(file.getParent(), "key", ".pem"),
         issued.getPrivateKeyPEM() + issued.getCertificatePEM());
@@ -75,5 +80,22 @@ public final class TestCa {
   public Certificates certificates(String subject, TestCa trusted) throws Exception {
     Path pem = pem(subject);
     return Certificates.of(pem, pem, trusted.file);
+  }
+
+  /** A server's certificate with one DNS name, which the builder would refuse for an underscore. */
+  public Certificates certificatesOfHost(String name) throws Exception {
+    // In DER, a sequence of one dNSName.
+    ByteArrayOutputStream names = new ByteArrayOutputStream();
+    names.writeBytes(
+        new byte[] {0x30, (byte) (name.length() + 2), (byte) 0x82, (byte) name.length()});
+    names.writeBytes(name.getBytes(StandardCharsets.US_ASCII));
+    X509Bundle issued =
+        new CertificateBuilder()
+            .ecp256()
+            .subject("CN=host")
+            .addExtensionOctetString("2.5.29.17", false, names.toByteArray())
+            .buildIssuedBy(root);
+    Path pem = write(issued);
+    return Certificates.of(pem, pem, file);
   }
 }

@@ -31,6 +31,12 @@ public interface Calls extends ContextCarrier {
     Class<?> queryType();
   }
 
+  /** A connection of a remote caller, which may share its name with other clients. */
+  interface Connection {
+    /** The client's address and port. */
+    String address();
+  }
+
   /** Runs a user's query on a state machine. */
   record OnMachine<M, T extends @Nullable Object>(M machine, Function<M, T> query)
       implements Supplier<T>, Wrapper {
@@ -68,7 +74,7 @@ public interface Calls extends ContextCarrier {
       long group, Kind kind, Class<?> type, @Nullable String traceparent);
 
   /** A remote caller's query has run, for the report of the busiest callers. */
-  void onQueryOf(String caller, Class<?> type, long nanos);
+  void onQueryOf(String caller, Connection from, Class<?> type, long nanos);
 
   /** Counts a call that has ended after this many nanoseconds. */
   void count(Kind kind, CallOutcome outcome, long nanos);

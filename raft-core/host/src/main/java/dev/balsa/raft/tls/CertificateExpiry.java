@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.tls;
 
+import dev.balsa.raft.tls.pem.Subjects;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -170,7 +171,7 @@ public final class CertificateExpiry {
     boolean hasExpired = !now.isBefore(end);
     LOG.warn(
         "the certificate {} of the {} {} at {}, and from then on no new connection can be made with it; replace it",
-        oneLine(certificate.getSubjectX500Principal().getName()),
+        oneLine(Subjects.textOf(certificate)),
         port,
         hasExpired ? "has expired" : "expires",
         end);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.tls;
 
+import dev.balsa.raft.tls.pem.Subjects;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import javax.net.ssl.KeyManager;
@@ -43,7 +44,7 @@ record PresentedChain(String name, List<X509Certificate> certificates, boolean i
       String name =
           manager instanceof CertificateSource source
               ? source.name(isForServer)
-              : chain[0].getSubjectX500Principal().getName();
+              : Subjects.textOf(chain[0]);
       all.add(new PresentedChain(name, List.of(chain), isForServer));
     }
   }

@@ -4,6 +4,7 @@ package dev.balsa.remote.server;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.GroupSettings;
 import dev.balsa.raft.service.Session;
+import dev.balsa.raft.tls.pem.Subjects;
 import dev.balsa.remote.Authorizer;
 import dev.balsa.remote.Authorizer.Action;
 import dev.balsa.remote.Caller;
@@ -16,6 +17,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.security.cert.CertificateParsingException;
@@ -70,8 +72,11 @@ final class Access implements ServerInterceptor {
       SSLSession tls = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
       caller = identify(tls);
       connection.caller = caller;
-      connection.callerName =
-          nameOf(tls, call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+      SocketAddress address = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+      connection.callerName = nameOf(tls, address);
+      if (address instanceof InetSocketAddress client) {
+        connection.address = NetUtil.toSocketAddressString(client);
+      }
     }
     return Contexts.interceptCall(Context.current().withValue(CALLER, caller), call, headers, next);
   }
@@ -90,6 +95,13 @@ final class Access implements ServerInterceptor {
   }
 
   private static String nameOf(X509Certificate certificate) throws CertificateParsingException {
+    String subject = Subjects.textOf(certificate);
+    return subject.isEmpty() ? alternativeNames(certificate) : subject;
+  }
+
+  /** Stored sessions have a hash of this text, so it must stay the same in every release. */
+  private static String ownerNameOf(X509Certificate certificate)
+      throws CertificateParsingException {
     String subject = certificate.getSubjectX500Principal().getName();
     return subject.isEmpty() ? alternativeNames(certificate) : subject;
   }
@@ -105,7 +117,8 @@ final class Access implements ServerInterceptor {
     try {
       X509Certificate certificate = (X509Certificate) tls.getPeerCertificates()[0];
       return new CallerIdentity(
-          callers.apply(certificate), Session.Owner.of(nameOf(certificate), share, bindsSessions));
+          callers.apply(certificate),
+          Session.Owner.of(ownerNameOf(certificate), share, bindsSessions));
     } catch (SSLPeerUnverifiedException | CertificateParsingException e) {
       throw new IllegalStateException("the handshake requires a valid client certificate", e);
     }

@@ -2,7 +2,9 @@
 package dev.balsa.remote.server;
 
 import dev.balsa.raft.service.Session;
+import dev.balsa.raft.tls.pem.Subjects;
 import dev.balsa.remote.Caller;
+import dev.balsa.remote.common.Failures;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -15,6 +17,10 @@ import org.jspecify.annotations.NullMarked;
 record CallerIdentity(Caller caller, Session.Owner owner) {
   @Override
   public String toString() {
-    return caller.toString();
+    return caller
+        .certificate()
+        .map(Subjects::textOf)
+        .map(Failures::oneLine)
+        .orElseGet(caller::toString);
   }
 }

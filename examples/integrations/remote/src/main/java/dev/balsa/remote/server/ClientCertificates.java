@@ -2,6 +2,7 @@
 package dev.balsa.remote.server;
 
 import dev.balsa.raft.health.Streak;
+import dev.balsa.raft.tls.pem.Subjects;
 import dev.balsa.remote.RemoteServer;
 import dev.balsa.remote.common.Failures;
 import java.security.GeneralSecurityException;
@@ -192,7 +193,7 @@ final class ClientCertificates {
   }
 
   private static String nameOf(X509Certificate certificate) {
-    return Failures.oneLine(certificate.getSubjectX500Principal().getName());
+    return Failures.oneLine(Subjects.textOf(certificate));
   }
 
   private static Instant end(X509Certificate certificate) {

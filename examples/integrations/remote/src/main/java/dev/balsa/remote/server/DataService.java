@@ -443,7 +443,7 @@ final class DataService extends DataGrpc.DataImplBase {
     public void afterQuery(Class<?> type, long elapsedNanos) {
       from.queryNanos.addAndGet(elapsedNanos);
       if (from.meters.calls != null) {
-        from.meters.calls.onQueryOf(from.callerName, type, elapsedNanos);
+        from.meters.calls.onQueryOf(from.callerName, from, type, elapsedNanos);
       }
       if (trace != null) {
         trace.onQueryRan(elapsedNanos);

@@ -62,6 +62,9 @@ final class MeteredCall<I, O> extends SimpleForwardingServerCall<I, O> {
 
   private Consumer<Failure> onRefusal = this::closeWith;
 
+  /** Runs once a second, on the connection's event loop. */
+  Runnable onSecond = () -> {};
+
   // The message that is arriving.
   private int prefixBytes;
   private long missingBytes;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote.server;
 
+import dev.balsa.raft.health.Calls;
 import dev.balsa.remote.RemoteServer;
 import dev.balsa.remote.common.Failures;
 import dev.balsa.remote.common.Wire;
@@ -44,7 +45,7 @@ import org.slf4j.LoggerFactory;
  * <p><b>Threads.</b> Its event loop.
  */
 @NullMarked
-final class ServerConnection extends Http2FrameListenerDecorator {
+final class ServerConnection extends Http2FrameListenerDecorator implements Calls.Connection {
   private static final Logger LOG = LoggerFactory.getLogger(RemoteServer.class);
 
   /** With a direct executor, gRPC starts a call while it reads the call's headers. */
@@ -93,6 +94,9 @@ final class ServerConnection extends Http2FrameListenerDecorator {
 
   /** How operators see the caller. Set with it. */
   String callerName = "";
+
+  /** The client's address and port. Set with the caller. */
+  String address = "";
 
   private final MemoryBudget budget;
   private final GrpcHttp2ConnectionHandler grpc;
@@ -192,6 +196,11 @@ final class ServerConnection extends Http2FrameListenerDecorator {
         && System.nanoTime() - waitingSeenNanos < TimeUnit.SECONDS.toNanos(2);
   }
 
+  @Override
+  public String address() {
+    return address;
+  }
+
   EventLoop loop() {
     return Objects.requireNonNull(context).channel().eventLoop();
   }
@@ -289,6 +298,7 @@ final class ServerConnection extends Http2FrameListenerDecorator {
     resetAnsweredStreams(channel);
     droppedAnswerBytes = 0;
     client.forget();
+    calls.values().forEach(call -> call.onSecond.run());
     long waiting = calls.values().stream().mapToLong(MeteredCall::bytesWaitingForClient).sum();
     if (owedBytes <= 0 || waiting <= MemoryBudget.SMALL_BYTES) {
       owedBytes = waiting;

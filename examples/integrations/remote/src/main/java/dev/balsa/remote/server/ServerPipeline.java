@@ -74,8 +74,20 @@ final class ServerPipeline implements StreamObserver<RequestBatch> {
           onCompleted();
         });
     out.setOnReadyHandler(this::flushSoon);
+    call.onSecond = this::maybeAnnounceHosts;
     flushSoon();
     return this;
+  }
+
+  /** An idle client gets no responses, and would otherwise never learn of new hosts. */
+  private void maybeAnnounceHosts() {
+    if (haveHostsChanged()) {
+      flushSoon();
+    }
+  }
+
+  private boolean haveHostsChanged() {
+    return !service.groups.hosts().id().equals(announcedHosts);
   }
 
   @Override
@@ -132,7 +144,7 @@ final class ServerPipeline implements StreamObserver<RequestBatch> {
     }
     // Before sending, which makes the call not ready until the batch is written.
     boolean isKeepingUp = out.isReady();
-    if (isKeepingUp && (announcedHosts == null || !unsent.isEmpty())) {
+    if (isKeepingUp && (!unsent.isEmpty() || haveHostsChanged())) {
       out.onNext(nextBatch());
     }
     if (isInputOver && unanswered == 0) {

@@ -8,16 +8,22 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.balsa.raft.netty.tls.Certificates;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.GroupSettings;
+import dev.balsa.raft.service.Session;
 import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.remote.RemoteFixture;
 import dev.balsa.remote.RemoteServer;
 import dev.balsa.remote.TestCa;
+import dev.balsa.remote.proto.AdminGrpc;
 import dev.balsa.remote.proto.DataGrpc;
 import dev.balsa.remote.proto.DataGrpc.DataBlockingStub;
 import dev.balsa.remote.proto.Empty;
 import dev.balsa.remote.proto.Request;
+import dev.balsa.remote.proto.Target;
+import io.grpc.ManagedChannel;
 import io.grpc.TlsChannelCredentials;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -75,12 +81,35 @@ class CallersTest extends RemoteFixture {
     assertThat(host.machine.total).isEqualTo(6);
   }
 
+  @Test
+  void anEmailAddressIsShownAsTextAndTheOwnerOfSessionsStaysTheSame() throws Exception {
+    var host = single(server -> server);
+    TestCa ca = new TestCa(directory);
+    Certificates tls = ca.certificates("CN=host", ca);
+    RemoteServer server =
+        closing(host.builder().tls(tls.keyManager(), tls.trustManager()).bindSessions().start());
+    ManagedChannel alice = channel(server, ca, "EMAILADDRESS=alice@example.com,CN=alice");
+    assertThatThrownBy(() -> AdminGrpc.newBlockingStub(alice).inspect(Target.getDefaultInstance()))
+        .hasMessageContaining("emailAddress=alice@example.com,CN=alice");
+
+    String inHex =
+        HexFormat.of().formatHex("alice@example.com".getBytes(StandardCharsets.US_ASCII));
+    var owner = Session.Owner.of("1.2.840.113549.1.9.1=#1611" + inHex + ",CN=alice", 50, true);
+    long session = TypedClient.of(Codec.LONG, host.node).onBehalfOf(owner).openSession().get().id();
+    DataGrpc.newBlockingStub(alice).call(add(5).setSession(session).setSequence(1).build());
+    assertThat(host.machine.total).isEqualTo(5);
+  }
+
   private DataBlockingStub stub(RemoteServer server, TestCa ca, String subject) throws Exception {
+    return DataGrpc.newBlockingStub(channel(server, ca, subject));
+  }
+
+  private ManagedChannel channel(RemoteServer server, TestCa ca, String subject) throws Exception {
     Certificates tls = ca.certificates(subject, ca);
     var credentials =
         TlsChannelCredentials.newBuilder()
             .keyManager(tls.keyManager())
             .trustManager(tls.trustManager());
-    return DataGrpc.newBlockingStub(channel(server, credentials.build()));
+    return channel(server, credentials.build());
   }
 }

@@ -110,7 +110,9 @@ final class CommandTimes {
       hasWaited |= proposal.lineNanos > 0;
       Origin origin = proposal.origin;
       if (isWatched && origin.isCommand()) {
-        callers.add(origin.source().callerName(), origin.type(), proposal.runNanos);
+        Calls.Connection from =
+            origin.source().caller() instanceof Calls.Connection remote ? remote : null;
+        callers.add(origin.source().callerName(), from, origin.type(), proposal.runNanos);
       }
       CallTrace trace = origin.trace();
       if (trace != null) {

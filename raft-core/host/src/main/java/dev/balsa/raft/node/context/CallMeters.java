@@ -130,9 +130,9 @@ public final class CallMeters implements Calls {
   }
 
   @Override
-  public void onQueryOf(String caller, Class<?> type, long nanos) {
+  public void onQueryOf(String caller, Connection from, Class<?> type, long nanos) {
     if (callers.isWatching()) {
-      callers.add(caller, type, nanos);
+      callers.add(caller, from, type, nanos);
     }
   }
 
@@ -194,7 +194,7 @@ public final class CallMeters implements Calls {
     meters.queryTypes().add(type, 1, nanos);
     if (callers.isWatching()) {
       if (!(query instanceof Uncounted)) {
-        callers.add(Source.Program.ORDINARY.callerName(), type, nanos);
+        callers.add(Source.Program.ORDINARY.callerName(), null, type, nanos);
       }
       callers.onWork(nanos, /* hasWaited= */ false);
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.context;
 
+import dev.balsa.raft.health.Calls;
 import dev.balsa.raft.health.TypeNames;
 import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.sched.HostLogger;
@@ -40,9 +41,13 @@ public final class CallerLoad {
   /** A busy caller has many calls, and so is among the first of a period. */
   private static final int MAX_CALLERS = 1024;
 
+  /** Of all callers together. It bounds the memory if clients keep reconnecting. */
+  private static final int MAX_CONNECTIONS = 16_384;
+
   private static final class Usage {
     final String caller;
     final Map<Class<?>, Long> byType = new HashMap<>(2);
+    final Map<String, Long> byConnection = new HashMap<>(2);
     long nanos;
 
     Usage(String caller) {
@@ -60,6 +65,7 @@ public final class CallerLoad {
   private long answeredAtStart;
   private long refused;
   private long workNanos;
+  private int connections;
   private long nextInfoAt;
   private long nextWarningAt;
 
@@ -84,12 +90,29 @@ public final class CallerLoad {
     refused++;
   }
 
-  /** A caller's command or query has run. The caller's name has a bounded length. */
-  public synchronized void add(String caller, Class<?> type, long nanos) {
+  /**
+   * A caller's command or query has run. The caller's name has a bounded length.
+   *
+   * @param from null for the host's own program
+   */
+  public synchronized void add(
+      String caller, Calls.@Nullable Connection from, Class<?> type, long nanos) {
     if (isWatching && (usages.size() < MAX_CALLERS || usages.containsKey(caller))) {
       Usage usage = usages.computeIfAbsent(caller, Usage::new);
       usage.nanos += nanos;
       usage.byType.merge(type, nanos, Long::sum);
+      if (from != null) {
+        addConnection(usage, from.address(), nanos);
+      }
+    }
+  }
+
+  private void addConnection(Usage usage, String address, long nanos) {
+    if (usage.byConnection.containsKey(address)) {
+      usage.byConnection.merge(address, nanos, Long::sum);
+    } else if (connections < MAX_CONNECTIONS) {
+      connections++;
+      usage.byConnection.put(address, nanos);
     }
   }
 
@@ -130,6 +153,7 @@ public final class CallerLoad {
     startedAt = now;
     answeredAtStart = answered.getAsLong();
     refused = workNanos = 0;
+    connections = 0;
     usages.clear();
   }
 
@@ -159,8 +183,16 @@ public final class CallerLoad {
 
   private String describe(Usage usage) {
     Class<?> type = Collections.max(usage.byType.entrySet(), Map.Entry.comparingByValue()).getKey();
-    return "%s with %s %% of apply, mostly %s"
-        .formatted(usage.caller, percent(usage.nanos, workNanos), TypeNames.of(type));
+    String connection =
+        usage.byConnection.entrySet().stream()
+            .max(Map.Entry.comparingByValue())
+            .map(
+                most ->
+                    " (%s %% from %s)"
+                        .formatted(percent(most.getValue(), workNanos), most.getKey()))
+            .orElse("");
+    return "%s with %s %% of apply, mostly %s%s"
+        .formatted(usage.caller, percent(usage.nanos, workNanos), TypeNames.of(type), connection);
   }
 
   private static long percent(long part, long whole) {

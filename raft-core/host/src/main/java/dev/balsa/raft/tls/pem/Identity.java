@@ -37,6 +37,6 @@ public record Identity(PrivateKey key, List<X509Certificate> chain) {
   /** Omits the key. */
   @Override
   public String toString() {
-    return chain.get(0).getSubjectX500Principal().getName();
+    return Subjects.textOf(chain.get(0));
   }
 }

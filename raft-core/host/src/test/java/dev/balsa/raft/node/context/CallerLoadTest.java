@@ -16,9 +16,9 @@ class CallerLoadTest {
   private void run(int seconds, int refusals, boolean waits, long importerMillis) {
     for (int i = 0; i < 10 * seconds; i++) {
       now += 100 * MILLIS;
-      load.add("importer", Long.class, importerMillis * MILLIS);
-      load.add("importer", String.class, MILLIS);
-      load.add("website", String.class, 2 * MILLIS);
+      load.add("importer", null, Long.class, importerMillis * MILLIS);
+      load.add("importer", null, String.class, MILLIS);
+      load.add("website", null, String.class, 2 * MILLIS);
       answered++;
       load.onWork(100 * MILLIS, waits);
       for (int j = 0; j < refusals; j++) {
@@ -57,5 +57,18 @@ class CallerLoadTest {
     now += 60_000 * MILLIS;
     load.onRefused();
     assertThat(load.notice()).isEmpty();
+  }
+
+  @Test
+  void theBusiestConnectionOfASharedNameIsReportedWithItsShare() {
+    for (int i = 0; i < 110; i++) {
+      now += 100 * MILLIS;
+      load.add("app", () -> "10.0.0.1:4001", Long.class, 5 * MILLIS);
+      load.add("app", () -> "10.0.0.2:4002", Long.class, 80 * MILLIS);
+      load.add("app", () -> "10.0.0.2:4003", Long.class, 10 * MILLIS);
+      load.onWork(100 * MILLIS, true);
+    }
+    assertThat(load.notice().orElseThrow())
+        .contains("app with 95 % of apply, mostly Long (80 % from 10.0.0.2:4002)");
   }
 }
