@@ -45,6 +45,8 @@ final class GroupsScenario {
     TypedGroup<Add, Long, IdMachine> group = TypedGroup.of(host.group(1, machine), machine);
     RaftNode<Long> durable = host.group(2, newDatabase(storedIndex));
     GroupCalls.awaitServing(run, group);
+    awaitFeatureLevel(group.node());
+    awaitFeatureLevel(durable);
     Callers callers = new Callers(run, random -> calls.call(group, random));
     callers.add(random -> stop(host, machine, callers, random));
     callers.add(random -> restart(durable, callers, random));
@@ -67,6 +69,13 @@ final class GroupsScenario {
     run.calls.checkAll(machine.ids());
     fixture.checkClosed(host);
     databases.forEach(IndexDatabase::checkClosedOnce);
+  }
+
+  /** Until a new group has set its level, it refuses a deletion and a database's snapshot. */
+  private static void awaitFeatureLevel(RaftNode<?> node) throws InterruptedException {
+    while (node.status().membership().featureLevel() == 0) {
+      Thread.sleep(5);
+    }
   }
 
   private IndexDatabase newDatabase(AtomicLong index) {

@@ -4,6 +4,7 @@ package dev.balsa.raft.node.host;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.node.context.HostState;
 import dev.balsa.raft.node.sched.Mailbox;
 import dev.balsa.raft.node.sched.Task;
 import java.io.IOException;
@@ -28,6 +29,7 @@ final class Operation<T extends @Nullable Object> {
   final CompletableFuture<T> future;
   private final Consumer<Operation<T>> firstStep;
   private final Consumer<Operation<T>> onEnded;
+  private final HostState host;
 
   /** Completes the future, with what is known so far. */
   private volatile Runnable answer;
@@ -36,11 +38,13 @@ final class Operation<T extends @Nullable Object> {
       long group,
       CompletableFuture<T> future,
       Consumer<Operation<T>> firstStep,
-      Consumer<Operation<T>> onEnded) {
+      Consumer<Operation<T>> onEnded,
+      HostState host) {
     this.group = group;
     this.future = future;
     this.firstStep = firstStep;
     this.onEnded = onEnded;
+    this.host = host;
     this.answer = () -> future.completeExceptionally(stopped());
   }
 
@@ -53,12 +57,13 @@ final class Operation<T extends @Nullable Object> {
       fail(stopped());
       return;
     }
-    answer =
-        () ->
-            future.completeExceptionally(
-                new OutcomeUnknownException(
-                    "the host stopped while group " + group + " was being changed"));
+    answer = () -> future.completeExceptionally(interrupted(""));
     guard(() -> firstStep.accept(this)).run();
+  }
+
+  private OutcomeUnknownException interrupted(String detail) {
+    return new OutcomeUnknownException(
+        "the host stopped while group " + group + " was being changed" + detail);
   }
 
   /** Runs the next step on the agent of this mailbox. */
@@ -71,6 +76,9 @@ final class Operation<T extends @Nullable Object> {
     return () -> {
       try {
         step.run();
+      } catch (IOException e) {
+        // A stopping host closes its log without waiting for the later steps of an operation.
+        fail(host.stopping ? interrupted(": " + e) : e);
       } catch (Throwable e) {
         fail(e);
       }

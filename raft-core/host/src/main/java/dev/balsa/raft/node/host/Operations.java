@@ -55,7 +55,8 @@ final class Operations {
           new RefusedException(new Refusal(Refusal.Reason.OVERLOADED, 0, why)));
     } else {
       context.state.outlivesGroups = true;
-      Operation<T> operation = new Operation<>(group, future, firstStep, this::onEnded);
+      Operation<T> operation =
+          new Operation<>(group, future, firstStep, this::onEnded, context.state);
       open.add(operation);
       ArrayDeque<Operation<?>> queue = queues.computeIfAbsent(group, id -> new ArrayDeque<>(1));
       queue.add(operation);

@@ -15,6 +15,7 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.SleepingCluster;
 import dev.balsa.raft.node.Tally;
 import dev.balsa.raft.node.TestCluster;
+import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -29,6 +30,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** Members with logs in memory and machine directories on disk, turned by hand. */
@@ -51,6 +53,7 @@ final class DurableCluster {
     final Set<String> held = new HashSet<>();
     NodeListener listener = NodeListener.NONE;
     MemoryLogEngine disk;
+    UnaryOperator<LogEngine> wrapDisk = UnaryOperator.identity();
     RaftHost host;
     RaftNode<Integer> node;
     FileTally machine;
@@ -83,7 +86,7 @@ final class DurableCluster {
       transport = network.transport("m" + id);
       RaftHost built =
           RaftHost.manualBuilder(() -> nanos)
-              .storage(disk)
+              .storage(wrapDisk.apply(disk))
               .transport(transport)
               .listener(listener)
               .machineDirectory(directory().getParent())

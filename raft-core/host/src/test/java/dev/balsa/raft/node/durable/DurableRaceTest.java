@@ -9,16 +9,22 @@ import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.contract.Preemption;
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.Tally;
 import dev.balsa.raft.spi.DurableStateMachine;
+import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.MachineContext;
+import dev.balsa.raft.spi.SnapshotStore;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -179,6 +185,55 @@ class DurableRaceTest {
     cluster.await(peer.host.terminated());
 
     assertThat(late.calls).containsOnlyOnce("close");
+  }
+
+  /** Like the WAL, the result refuses the use of its snapshots once it is closed. */
+  private static LogEngine closingSnapshots(LogEngine log) {
+    AtomicBoolean isClosed = new AtomicBoolean();
+    SnapshotStore snapshots =
+        proxy(
+            SnapshotStore.class,
+            (self, method, arguments) -> {
+              if (isClosed.get()) {
+                throw new IOException("the log is closed");
+              }
+              return method.invoke(log.snapshots(), arguments);
+            });
+    return proxy(
+        LogEngine.class,
+        (self, method, arguments) -> {
+          isClosed.compareAndSet(false, method.getName().equals("close"));
+          return method.getName().equals("snapshots") ? snapshots : method.invoke(log, arguments);
+        });
+  }
+
+  private static <T> T proxy(Class<T> type, InvocationHandler handler) {
+    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
+  }
+
+  @Test
+  void aDeletionThatFindsTheLogClosedHasAnUnknownOutcome() throws Exception {
+    DurableCluster cluster = new DurableCluster(root, 1);
+    cluster.peer(1).wrapDisk = DurableRaceTest::closingSnapshots;
+    DurableCluster.Peer peer = cluster.start(FileTally::new).leader();
+    var unused = peer.node.terminated().thenRun(() -> peer.held.add("log"));
+    CompletableFuture<Void> deletion = peer.host.forceDeleteGroup(1);
+    cluster.tickUntil(() -> peer.held.contains("log"));
+    peer.host.shutdown();
+    cluster.tick(1);
+
+    // The log worker writes the tombstone and closes the log before the files are removed.
+    peer.held.clear();
+    Preemption.Action snapshots = hold(peer, "snapshot");
+    Preemption.Action unusedApply = hold(peer, "apply");
+    cluster.tick(1);
+    snapshots.run();
+    peer.held.clear();
+
+    assertThatThrownBy(() -> cluster.await(deletion))
+        .cause()
+        .isInstanceOf(OutcomeUnknownException.class)
+        .hasMessageContaining("closed");
   }
 
   /** Holds the snapshot worker while it writes a backup's checkpoint. */
