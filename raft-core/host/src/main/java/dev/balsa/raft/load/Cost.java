@@ -17,16 +17,31 @@ public final class Cost {
   /** Beyond this many samples, or that much work, the earlier samples lose half their weight. */
   private static final int MAX_SAMPLES = 1024;
 
+  private final int minSamples;
   private double nanos;
   private double samples;
 
+  /** Follows a change within half a second of work. */
+  public Cost() {
+    this(0);
+  }
+
+  /** Also remembers about so many samples, so that one costly sample does not multiply the mean. */
+  public Cost(int minSamples) {
+    this.minSamples = minSamples;
+  }
+
   public void add(long elapsedNanos) {
-    if (nanos > PROOF_NANOS || samples > MAX_SAMPLES) {
+    if ((nanos > PROOF_NANOS && samples > minSamples) || samples > MAX_SAMPLES) {
       nanos /= 2;
       samples /= 2;
     }
     nanos += (double) elapsedNanos;
     samples++;
+  }
+
+  public void clear() {
+    nanos = samples = 0;
   }
 
   public boolean isKnown() {
@@ -36,6 +51,12 @@ public final class Cost {
   /** 0 if it is not known. */
   public long mean() {
     return isKnown() ? (long) (nanos / samples) : 0;
+  }
+
+  /** The mean, filled up to eight samples with this value. */
+  public long meanNear(long expectedNanos) {
+    double missing = Math.max(0, 8 - samples);
+    return (long) ((nanos + missing * expectedNanos) / (samples + missing));
   }
 
   /** One migration, slow command or GC pause says nothing about the requests behind it. */

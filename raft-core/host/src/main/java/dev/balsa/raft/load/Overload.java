@@ -49,6 +49,12 @@ public final class Overload {
 
   private static final double GROWTH_NANOS = 0.5e9;
 
+  /** What each half of a probe adds at about 1.7 times the capacity. */
+  private static final double FAST_GROWTH = 0.18;
+
+  /** Slow growth counts after so many probes in a row. Workers that change members cause less. */
+  private static final int LASTING_PROBES = 3;
+
   private final long normalWait;
   private final long longWait;
   private final long overloadedWait;
@@ -66,6 +72,8 @@ public final class Overload {
 
   private boolean isProbing;
   private long probeStart;
+  private int growingProbes;
+  private long firstLength;
   private long peakLength;
   private long lateRefusals;
   private boolean hasHiddenGrowth;
@@ -135,8 +143,14 @@ public final class Overload {
    * @return whether the queue must now be cut back to {@link #maxWait}
    */
   public boolean update(long length, long wait, long now) {
+    return update(length, wait, false, now);
+  }
+
+  /** The same. With {@code isWidespread}, many callers cause the growth, which makes it certain. */
+  public boolean update(long length, long wait, boolean isWidespread, long now) {
     // An empty queue is not updated, so its probe and that probe's findings may be hours old.
     isProbing &= length > 0 || now - pressedAt <= QUIET;
+    growingProbes = length > 0 ? growingProbes : 0;
     if (isShortened() && now - pressedAt > QUIET && wait <= maxWait(now) / 2) {
       isOverloaded = false;
       lastSeen = pressedAt;
@@ -144,6 +158,7 @@ public final class Overload {
     if (!isProbing && (isOverloaded ? now - nextProbe >= 0 : wait > longWait)) {
       isProbing = true;
       probeStart = now;
+      firstLength = length;
       peakLength = lateRefusals = 0;
       hasHiddenGrowth = false;
     }
@@ -151,19 +166,29 @@ public final class Overload {
       peakLength = Math.max(peakLength, length);
     }
     boolean hasSecondHalf = isProbing && now - probeStart >= PROBE / 2;
-    boolean isOutrun = hasSecondHalf && isOutrun(length, wait);
+    boolean isOutrun = hasSecondHalf && isOutrun(length, wait, isWidespread);
     // An overload resumes at the first growth. A new one must last, or a pool that is still
     // starting its workers would be refused.
     boolean isDecided = (isOverloaded && isOutrun) || (isProbing && now - probeStart >= PROBE);
+    if (isDecided) {
+      growingProbes = length > firstLength && wait > longWait && !isOutrun ? growingProbes + 1 : 0;
+    }
     return isDecided && endProbe(isOutrun, now);
   }
 
-  private boolean isOutrun(long length, long wait) {
+  private boolean isOutrun(long length, long wait, boolean isWidespread) {
     double growth = Math.min(GROWTH, GROWTH_NANOS / Math.max(1, wait));
     boolean hasGrown = length + lateRefusals > (1 + growth) * peakLength + 1;
-    return isOverloaded
-        ? hasHiddenGrowth || (hasGrown && wait > sustainedWait)
-        : (hasHiddenGrowth || hasGrown) && wait > longWait;
+    if (isOverloaded) {
+      return hasHiddenGrowth || (hasGrown && wait > sustainedWait);
+    }
+    // A queue that grows slowly, or in one step, may still settle at a wait that is acceptable.
+    boolean isFast =
+        peakLength > (1 + FAST_GROWTH) * firstLength && length > (1 + FAST_GROWTH) * peakLength;
+    boolean isCertain = isFast || isWidespread || lateRefusals > 0;
+    boolean isLasting =
+        wait > normalWait / 2 && growingProbes >= LASTING_PROBES && length > firstLength;
+    return (hasHiddenGrowth || isLasting || (hasGrown && isCertain)) && wait > longWait;
   }
 
   private boolean endProbe(boolean isOutrun, long now) {

@@ -206,18 +206,22 @@ public final class CommandBatch<R> implements StateMachine.Batch<R> {
   }
 
   /** Reports what each command has cost. Of a machine on bytes, only the mean is known. */
-  void reportCosts(CommandAdmission admission, MachineControl control, long elapsed, long now) {
+  void reportCosts(
+      CommandAdmission admission, MachineControl control, BatchCost bytes, long elapsed, long now) {
+    // Without the time after the last result: a database's commit would shrink its own batches.
+    long nanos = clock == null ? bytes.ofCommands(size, elapsed) : lastResultNanos - startNanos;
+    long mean = nanos / size;
     for (int i = 0; awaited != null && i < length; i++) {
       Proposal<R> command = awaited[i];
       if (command != null && clock == null) {
-        command.runNanos = elapsed / size;
+        command.runNanos = mean;
         command.hasRun = true;
       } else if (command != null) {
         command.hasRun = results != null && control.hasRun(results[i]);
       }
     }
-    // Without the time after the last result: a database's commit would shrink its own batches.
-    admission.onBatch(awaited, length, clock == null ? elapsed : lastResultNanos - startNanos, now);
+    admission.onBatch(
+        awaited, length, nanos, Math.max(mean, slowestNanos), clock == null && size > 1, now);
   }
 
   /** Everything is applied: tells those who wait. */

@@ -51,6 +51,7 @@ public final class GroupApplier<R> {
   private final ReadServer reads;
   private final Recovery<R> recovery;
   private final CommandTimes times;
+  private final BatchCost batchCost = new BatchCost();
 
   /** Null if the state is in memory. */
   private final DurableMachine durable;
@@ -290,7 +291,7 @@ public final class GroupApplier<R> {
     if (durable != null && batch.length() < offered) {
       durable.onApplying(batch); // or a flush would expect the entries that were left out
     }
-    batch.reportCosts(admission, machine.control(), elapsed, before + elapsed);
+    batch.reportCosts(admission, machine.control(), batchCost, elapsed, before + elapsed);
     context.metrics.applyNanos.record(elapsed);
     times.onApplied(batch, typed, before, elapsed);
     if (transaction != null) {

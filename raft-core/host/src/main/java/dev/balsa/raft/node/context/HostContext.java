@@ -98,6 +98,9 @@ public final class HostContext {
   /** Runs the apply tasks; null if a single worker does. */
   public final @Nullable MailboxPool applyPool;
 
+  /** The time that all groups have spent in commands, by which each learns of the others' load. */
+  public final AtomicLong commandNanos = new AtomicLong();
+
   /** For file work of the whole host. That of a group goes to {@link #snapshotsOf}. */
   public final Mailbox snapshots = new Mailbox();
 

@@ -8,9 +8,12 @@ import dev.balsa.raft.load.Source;
 import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.node.request.LogWindow.Lane;
 import dev.balsa.raft.node.sched.RequestGate;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -20,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides when each of a member's commands enters the log, or that it is refused. A command passes
  * at once while the {@link LogWindow} has room. Otherwise it waits in its caller's {@link Line},
- * unless the wait in that line would exceed what {@link Overload} allows.
+ * unless the wait in that line would exceed what {@link Overload} allows. It leaves the line in its
+ * turn among the {@link Lines}, or earlier as one of the {@link OverdueCommands}.
  *
  * <pre>
  * caller A  [][][][][][][][]--\
@@ -36,12 +40,18 @@ import org.jspecify.annotations.Nullable;
 public final class CommandAdmission {
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
-  /** A caller with an empty line, and no recent refusal, may wait this many times as long. */
+  /** A caller with a short line, and no recent refusal, may wait this many times as long. */
   private static final int QUIET_FACTOR = 3;
 
   private static final long RECENT_REFUSAL = 5 * SECOND;
 
   private static final int HALF_WINDOW = 512;
+
+  /** If so many callers fall behind together, it is no single pool that is still starting. */
+  private static final int MANY_CALLERS = 3;
+
+  /** A result waits for the end of its batch, for at most about this long. */
+  private static final long BATCH = SECOND / 10;
 
   /** Where the commands go. Called under the lock, so it must complete no future. */
   interface Outlet {
@@ -56,42 +66,40 @@ public final class CommandAdmission {
   private final NanoClock clock;
   private final NodeOptions options;
   private final Runnable wakeLoop;
-  private final LogWindow window = new LogWindow();
+  private final ApplyTime time;
+  private final LogWindow window;
   private final Lines lines;
+  private final OverdueCommands overdue;
   private final Overload overload;
   private final Cost.Cap ownCap = new Cost.Cap();
   private final Cost.Cap otherCap = new Cost.Cap();
 
   private volatile boolean hasWaiting;
 
-  /** The work of this member's commands since they began to wait. */
+  /** The work of this member's commands since it last had none. */
   private long provenWork;
 
-  /** When the machine last made progress, and for how much longer it may before it is stalled. */
-  private long workedAt;
+  /** Only tests set it, by reflection, to compare admission with plain arrival order. */
+  @SuppressWarnings("FieldCanBeFinal")
+  private boolean isOff = false;
 
-  private long usualGap = SECOND;
-
-  /** When it last answered a command of this member. */
-  private long ownWorkedAt;
-
-  private long updatedAt;
-
-  /** The part of the longest wait that has piled up during a stall, and so is no overload. */
-  private long stalledWait;
-
-  /** The most work that it can stand for, and how many of the waiting commands. */
-  private long stallAllowance;
-
-  private long stalledLength;
-
-  /** {@code wakeLoop} makes the loop call {@link #release}. */
-  public CommandAdmission(NanoClock clock, NodeOptions options, Runnable wakeLoop) {
+  /**
+   * Creates the admission of one group.
+   *
+   * @param hostWork shared by the host's groups, which add the time of their commands to it
+   * @param wakeLoop makes the loop call {@link #release}
+   */
+  public CommandAdmission(
+      NanoClock clock, NodeOptions options, AtomicLong hostWork, Runnable wakeLoop) {
     this.clock = clock;
     this.options = options;
     this.wakeLoop = wakeLoop;
-    this.lines = new Lines(clock, window);
+    this.time = new ApplyTime(clock, hostWork, options.applyThreads());
+    this.window = new LogWindow(time, options.requestTimeout().toNanos());
+    this.lines = new Lines(clock);
     this.overload = new Overload(options.requestTimeout());
+    this.overdue =
+        new OverdueCommands(window, overload, options.tick().toNanos(), clock.nanoTime());
   }
 
   boolean hasWaiting() {
@@ -140,16 +148,30 @@ public final class CommandAdmission {
       return null;
     }
     long now = clock.nanoTime();
-    long wait = lines.waitOf(line, line.arriving + kind.cost());
+    long work = lines.workUntil(line, line.arriving + kind.cost());
+    long wait = stretched(work);
     if (origin.hasFullWindow()) {
       onFullWindow(line, wait, now);
     }
-    if (wait <= Math.min(maxWait(line, 0, now), timeInLine(origin.source()))) {
+    // Outside an overload, the rivals and the other lines may yet give way to an overdue command.
+    boolean isTooLong = (overload.isShortened() ? wait : work) > maxWait(line, 0, now);
+    long leastWait = overload.isShortened() ? wait : line.work() + line.arriving;
+    if (!isTooLong && !isTooLate(origin.source(), kind, leastWait)) {
       return null;
     }
-    line.refusedUntil = now + RECENT_REFUSAL;
-    overload.onRefused(wait - stalledWait, now);
+    line.growth.onOffered(kind.cost(), now);
+    onRefused(line, wait, now);
     return backlog(wait, leader.getAsLong(), now);
+  }
+
+  private long stretched(long work) {
+    return (long) (work * time.stretch());
+  }
+
+  private void onRefused(Line line, long wait, long now) {
+    line.refusedUntil = now + RECENT_REFUSAL;
+    line.growth.onGrown(now);
+    overload.onRefused(wait, now);
   }
 
   /** Costs from before the queue began may be those of other commands. */
@@ -160,18 +182,25 @@ public final class CommandAdmission {
   /** For a command behind so many others of its line. */
   private long maxWait(Line line, int ownPlaces, long now) {
     if (!overload.isShortened()) {
-      return overload.maxWait(now) + stalledWait;
+      return overload.maxWait(now);
     }
     // Many loud lines fill the shortened wait with one command each. A newcomer's cost is not
     // known yet, and would never be if it were refused like them.
-    boolean isQuiet = line.size() <= ownPlaces && now - line.refusedUntil >= 0;
+    boolean isQuiet =
+        (line.size() <= ownPlaces || line.work() <= SECOND / 2) && now - line.refusedUntil >= 0;
     return overload.maxWait(now) * (isQuiet ? QUIET_FACTOR : 1);
   }
 
-  /** The rest of the caller's time is for the log, and for the way back. */
-  private static long timeInLine(Source source) {
+  /** Whether the result would miss the caller's deadline after this wait in the line. */
+  private boolean isTooLate(Source source, Line.Kind kind, long wait) {
     long timeout = source.timeoutNanos();
-    return timeout == Source.NO_TIMEOUT ? timeout : timeout - Math.min(SECOND, timeout / 8);
+    if (timeout == Source.NO_TIMEOUT) {
+      return false;
+    }
+    long inLog = isProven() ? window.expectedWait() : 0;
+    long toResult = inLog == 0 ? 0 : inLog + kind.cost() + Math.min(inLog, BATCH) / 2;
+    // The last eighth is for the way back.
+    return wait + toResult > timeout - Math.min(SECOND, timeout / 8);
   }
 
   /**
@@ -180,7 +209,8 @@ public final class CommandAdmission {
    * there are. So the line must then hold much of the window itself.
    */
   private void onFullWindow(Line line, long wait, long now) {
-    if (wait - stalledWait > SECOND && (!overload.isSustained(now) || line.size() >= HALF_WINDOW)) {
+    if (wait > SECOND && (!overload.isSustained(now) || line.size() >= HALF_WINDOW)) {
+      line.growth.onGrown(now);
       overload.onHiddenGrowth(now);
     }
   }
@@ -196,10 +226,18 @@ public final class CommandAdmission {
     command.admission = this;
     command.kind.line().arriving = 0;
     boolean isFirst = lines.isEmpty();
-    if (command.origin.isCommand()
-        ? isFirst && window.hasRoom()
-        : command.kind.line().size() == 0) {
-      send(command, outlet);
+    if (isFirst && time.isIdle() && !overload.isOverloaded()) {
+      provenWork = 0;
+    }
+    boolean isLineEmpty = command.kind.line().size() == 0;
+    if (isOff || (command.origin.isCommand() ? isFirst && hasRoom(command) : isLineEmpty)) {
+      send(command, Lane.FAIR, false, outlet);
+      return;
+    }
+    long now = clock.nanoTime();
+    command.kind.line().onArrival(now);
+    if (isLineEmpty && command.kind.line().isLight() && window.hasCheapRoom(command, now)) {
+      send(command, Lane.CHEAP, !command.kind.line().growth.isGrowing(now), outlet);
       return;
     }
     // Again, because the first check is skipped while no command waits.
@@ -208,29 +246,37 @@ public final class CommandAdmission {
       outlet.refuse(command, refusal);
       return;
     }
-    long now = clock.nanoTime();
     if (isFirst) {
       overload.update(0, 0, now);
-      if (!overload.isOverloaded()) {
-        provenWork = 0;
-        window.fadeEarlierWork();
+      window.update(false, now);
+      if (!isProven()) {
+        time.fadeEarlierWork();
       }
-      workedAt = ownWorkedAt = updatedAt = now;
-      stalledWait = stallAllowance = stalledLength = 0;
     }
-    command.linedAt = now;
-    lines.add(command);
+    lines.add(command, now);
     hasWaiting = true;
+  }
+
+  /** A deadline can be shorter than the window. Such a command is withdrawn from its line. */
+  private boolean hasRoom(Proposal<?> command) {
+    return window.hasRoom() && !isTooLate(command.origin.source(), command.kind, 0);
   }
 
   // ---------------------------------------------------------------- departures
 
-  private void send(Proposal<?> command, Outlet outlet) {
-    window.enter(command);
+  private void send(Proposal<?> command, Lane lane, boolean isAwaited, Outlet outlet) {
+    window.enter(command, lane, isAwaited);
     if (!window.isTiming()) {
       window.time(command, clock.nanoTime());
     }
     outlet.send(command);
+  }
+
+  private void sendFromLine(Proposal<?> command, Lane lane, Outlet outlet, long now) {
+    if (!maybeWithdraw(command, outlet, now)) {
+      command.lineNanos = now - command.linedAt;
+      send(command, lane, !command.kind.line().growth.isGrowing(now), outlet);
+    }
   }
 
   /** Sends the waiting commands for which the window has room. */
@@ -240,11 +286,7 @@ public final class CommandAdmission {
     }
     long now = clock.nanoTime();
     while (!lines.isEmpty() && window.hasRoom()) {
-      Proposal<?> command = lines.removeNext();
-      if (!maybeWithdraw(command, outlet, now)) {
-        command.lineNanos = now - command.linedAt;
-        send(command, outlet);
-      }
+      sendFromLine(lines.removeNext(now), Lane.FAIR, outlet, now);
     }
     hasWaiting = !lines.isEmpty();
   }
@@ -253,8 +295,12 @@ public final class CommandAdmission {
   private boolean maybeWithdraw(Proposal<?> command, Outlet outlet, long now) {
     Source source = command.origin.source();
     long waited = now - command.linedAt;
-    if (!command.origin.isCommand() || !(source.isAbandoned() || waited > timeInLine(source))) {
+    if (!command.origin.isCommand()
+        || !(source.isAbandoned() || isTooLate(source, command.kind, waited))) {
       return false;
+    }
+    if (!source.isAbandoned() && !source.isPatient()) {
+      onRefused(command.kind.line(), waited, now);
     }
     long leader = outlet.leader();
     outlet.refuse(command, () -> Refusals.tooLate(waited, leader));
@@ -270,48 +316,67 @@ public final class CommandAdmission {
   /** Called at each tick while commands wait. */
   synchronized void update(Outlet outlet) {
     long now = clock.nanoTime();
+    for (Line line : lines.busy()) {
+      sendCheap(line, outlet, now);
+    }
+    sweep(command -> maybeWithdraw(command, outlet, now));
+    List<Line> late = overdue.late(lines.busy(), now);
+    lines.favor(late);
+    window.update(!late.isEmpty(), now);
+    overdue.takeSteady(
+        lines.busy(), late, now, command -> sendFromLine(command, Lane.OVERDUE, outlet, now));
+    lines.removeEmpty();
+    if (updateOverload(now)) {
+      lines.busy().forEach(line -> cutBack(line, outlet, now));
+      lines.removeEmpty();
+    }
+    hasWaiting = !lines.isEmpty();
+  }
+
+  /** A light caller may have found the lane full. */
+  private void sendCheap(Line line, Outlet outlet, long now) {
+    while (line.size() > 0 && line.isLight() && window.hasCheapRoom(line.first(), now)) {
+      sendFromLine(line.removeFirst(), Lane.CHEAP, outlet, now);
+    }
+  }
+
+  /** Returns whether the lines must be cut back. */
+  private boolean updateOverload(long now) {
     long length = 0;
+    long work = 0;
+    long age = 0;
+    int callers = 0;
     Line longest = null;
     for (Line line : lines.busy()) {
       line.first().origin.source().onStillWaiting();
-      if (!line.isPatient) {
-        length += line.size();
+      if (line.hasFullWindow() && !line.isPatient && isProven()) {
+        onFullWindow(line, stretched(lines.workUntil(line, 0)), now);
+      }
+      // A burst or a new pool lengthens the queue only once, and must not start an overload.
+      if (!line.isPatient && (overload.isOverloaded() || line.growth.isGrowing(now))) {
+        // In a probe, overdue commands would otherwise hide the growth.
+        length += overload.isOverloaded() ? line.open() : line.size();
+        work += line.demand(now);
+        age = Math.max(age, line.age(now));
+        callers++;
         longest = longest == null || line.work() > longest.work() ? line : longest;
       }
     }
-    long wait = longest == null ? 0 : lines.waitOf(longest, 0);
-    updateStalledWait(length, wait, now);
-    if (longest != null && longest.hasFullWindow() && isProven()) {
-      onFullWindow(longest, wait, now);
-    }
-    if (overload.update(length, isProven() ? wait - stalledWait : 0, now)) {
-      lines.busy().forEach(line -> cutBack(line, outlet, now));
-    }
-    sweep(command -> maybeWithdraw(command, outlet, now));
-  }
-
-  /** Callers that the machine could keep up with add at most a second of work per second. */
-  private void updateStalledWait(long length, long wait, long now) {
-    long elapsed = now - updatedAt;
-    updatedAt = now;
-    // After a stall, the other members' backlogs in the log can hold this member's up for longer.
-    if (now - (stalledLength > 0 ? ownWorkedAt : workedAt) > usualGap) {
-      stallAllowance += elapsed;
-      stalledLength = length;
-    } else {
-      stalledLength = Math.min(stalledLength, length);
-      stallAllowance = stalledLength == 0 ? 0 : Math.max(0, stallAllowance - elapsed / 10);
-    }
-    // From the number of commands, because the estimate of their wait can still rise: their cost
-    // and the other members' share are measured only after the stall.
-    long allowedWait = (long) (stallAllowance * window.stretch());
-    stalledWait = Math.min(allowedWait, wait / Math.max(1, length) * stalledLength);
+    long wait = longest == null || !isProven() ? 0 : lines.workUntil(longest, 0);
+    // Workers that change members pile up at one of them for a while, but send it only their part.
+    wait = overload.isOverloaded() || work > age / 2 ? stretched(wait) : wait;
+    // A full session keeps its line at one length, which a low estimate of its cost could hide.
+    wait =
+        wait > 0 && longest != null && longest.hasFullWindow()
+            ? Math.max(wait, longest.age(now))
+            : wait;
+    return overload.update(length, wait, callers >= MANY_CALLERS, now);
   }
 
   private void cutBack(Line line, Outlet outlet, long now) {
     ArrayDeque<Proposal<?>> kept = new ArrayDeque<>();
     while (!line.isPatient && line.size() > 0) {
-      long wait = lines.waitOf(line, 0);
+      long wait = stretched(lines.workUntil(line, 0));
       if (wait <= maxWait(line, 1, now)) {
         break;
       }
@@ -330,6 +395,10 @@ public final class CommandAdmission {
 
   synchronized void setVoters(int count) {
     window.setVoters(count);
+  }
+
+  synchronized void onLeaderChanged() {
+    window.onLeaderChanged();
   }
 
   synchronized void onCommitted(@Nullable Proposal<?>[] commands) {
@@ -354,17 +423,29 @@ public final class CommandAdmission {
    *
    * @param awaited this member's commands among its first {@code length} entries
    * @param nanos the time of all of its commands
+   * @param slowest the time of the slowest one
+   * @param isAveraged whether only the mean of several commands is known, which then replaces the
+   *     means of earlier, smaller batches
    */
   public synchronized void onBatch(
-      @Nullable Proposal<?> @Nullable [] awaited, int length, long nanos, long now) {
+      @Nullable Proposal<?> @Nullable [] awaited,
+      int length,
+      long nanos,
+      long slowest,
+      boolean isAveraged,
+      long now) {
     long own = 0;
     long other = nanos;
+    Line.Kind last = null;
     for (int i = 0; awaited != null && i < length; i++) {
       Proposal<?> command = awaited[i];
       if (command != null && command.kind != null) {
-        leave(command);
-        command.kind.onAnswered();
-        ownWorkedAt = now;
+        if (isAveraged && command.kind != last) {
+          command.kind.forgetCost();
+          last = command.kind;
+        }
+        window.leave(command);
+        command.kind.onAnswered(now);
         other -= command.runNanos;
         // Answered retries cost nothing, and would let a flood of them fill the log.
         if (command.hasRun) {
@@ -374,10 +455,10 @@ public final class CommandAdmission {
         }
       }
     }
-    other = otherCap.counted(other, now);
-    window.onBatch(own, other);
+    time.onBatch(own, otherCap.counted(other, now), slowest, now);
     provenWork = Math.min(Cost.PROOF_NANOS, provenWork + own);
-    workedAt = now;
-    usualGap = SECOND + 2 * (own + other);
+    if (hasWaiting && window.needsRefill()) {
+      wakeLoop.run();
+    }
   }
 }

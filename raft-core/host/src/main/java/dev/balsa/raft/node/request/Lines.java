@@ -7,6 +7,7 @@ import dev.balsa.raft.node.NanoClock;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.WeakHashMap;
@@ -23,7 +24,6 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class Lines {
   private final NanoClock clock;
-  private final LogWindow window;
   private final Map<Object, Line> ordinary = new WeakHashMap<>(2);
   private final Map<Object, Line> patient = new WeakHashMap<>(2);
   private final Map<Class<?>, Cost> costs = new HashMap<>(2);
@@ -40,9 +40,16 @@ final class Lines {
 
   private long lastOrder;
 
-  Lines(NanoClock clock, LogWindow window) {
+  /**
+   * These go first, in the order of arrival. Those with several commands get only half of the time,
+   * and must wait while {@code owed} is negative.
+   */
+  private List<Line> favored = List.of();
+
+  private long owed;
+
+  Lines(NanoClock clock) {
     this.clock = clock;
-    this.window = window;
   }
 
   Line.Kind kindOf(Origin origin) {
@@ -60,34 +67,61 @@ final class Lines {
     return busy.isEmpty();
   }
 
-  /** In no order. A caller may shorten them, and must then {@link #sweep}. */
+  /** In no order. A caller may shorten them, and must then {@link #removeEmpty}. */
   Collection<Line> busy() {
     return busy;
   }
 
-  void add(Proposal<?> command) {
+  void add(Proposal<?> command, long now) {
     Line line = command.kind.line();
-    line.add(command);
+    line.join(command, now);
     if (line.size() == 1) {
       line.served = Math.max(line.served, virtualTime); // an idle caller saves up no credit
+      schedule(line);
+    } else if (line.size() == 2 && !line.first().kind.isMeasured()) {
+      busy.remove(line);
       schedule(line);
     }
   }
 
-  Proposal<?> removeNext() {
+  void favor(List<Line> lines) {
+    favored = lines;
+  }
+
+  Proposal<?> removeNext(long now) {
+    Line oldest =
+        OverdueCommands.oldestOf(
+            favored, line -> line.size() == 1 || (line.size() > 1 && owed >= 0), now);
+    if (oldest != null) {
+      long cost = Math.max(1, oldest.first().kind.cost());
+      if (oldest.size() == 1) {
+        busy.remove(oldest);
+      }
+      owed = oldest.size() == 1 ? Math.min(0, owed + cost) : owed - cost;
+      return oldest.removeFirst();
+    }
     Line line = busy.remove();
+    line.served += costOfFirst(line);
     Proposal<?> command = line.removeFirst();
-    long charge = window.chargeOf(command);
-    virtualTime += charge / (busy.size() + 1);
-    line.served += charge;
+    owed = Math.min(0, owed + Math.max(1, command.kind.cost()));
+    virtualTime += command.kind.cost() / (busy.size() + 1);
     if (line.size() > 0) {
       schedule(line);
     }
     return command;
   }
 
+  /**
+   * Other callers' costs could put a new caller back by many rounds, so only its own count. Until
+   * it has any, a lone command goes first, and one of several counts as costly.
+   */
+  private static long costOfFirst(Line line) {
+    Line.Kind kind = line.first().kind;
+    return !kind.isMeasured() && line.size() > 1 ? LogWindow.WORK / 4 : Math.max(1, kind.ownCost());
+  }
+
   private void schedule(Line line) {
-    line.finish = line.served + window.chargeOf(line.first());
+    line.finish = line.served + costOfFirst(line);
     line.order = ++lastOrder;
     busy.add(line);
   }
@@ -95,16 +129,20 @@ final class Lines {
   /** Removes each command that {@code takes} has ended. */
   void sweep(Predicate<Proposal<?>> takes) {
     busy.forEach(line -> line.sweep(takes));
+    removeEmpty();
+  }
+
+  void removeEmpty() {
     busy.removeIf(line -> line.size() == 0);
   }
 
-  /** How long it takes until a line has had so much more work, while the others get equal time. */
-  long waitOf(Line line, long moreWork) {
+  /** The work that is done until a line has had so much more, while the others get equal time. */
+  long workUntil(Line line, long moreWork) {
     long own = line.work() + moreWork;
     long total = own;
     for (Line other : busy) {
       total += other == line ? 0 : Math.min(other.work(), own);
     }
-    return (long) (total * window.stretch());
+    return total;
   }
 }

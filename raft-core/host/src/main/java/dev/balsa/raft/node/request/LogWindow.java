@@ -13,26 +13,48 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class LogWindow {
-  /** The work that the log holds, from all members together. */
-  private static final long WORK = TimeUnit.MILLISECONDS.toNanos(250);
+  /** The work that the log holds, from all members together, unless commands are overdue. */
+  static final long WORK = TimeUnit.MILLISECONDS.toNanos(250);
 
-  /** A longer commit has waited for something else than the distance. */
+  /**
+   * Upper bound on the measured commit latency. A slower commit was probably held up by an election
+   * or a stalled disk, and must not widen the window.
+   */
   private static final long MAX_LATENCY = TimeUnit.MILLISECONDS.toNanos(500);
 
-  /** Beyond this much work, the members' earlier work loses half its weight. */
-  private static final long SHARE_PERIOD = TimeUnit.SECONDS.toNanos(2);
+  /** How a command has entered the log. Each lane has its own limit, so none starves another. */
+  enum Lane {
+    /** In its line's fair turn, or at once because no command was waiting. */
+    FAIR,
+    /** Past a full window, because it costs too little to delay other commands. */
+    CHEAP,
+    /** Out of turn, from a caller that does not slow down; see {@link OverdueCommands}. */
+    OVERDUE
+  }
 
-  /** Up to this stretch, a member counts as the only sender. */
-  private static final double ALONE = 1.1;
+  private final ApplyTime time;
 
+  /** Reads wait for the whole log, and must not time out because a lane was widened. */
+  private final long maxWidenedRound;
+
+  private long fair;
+  private long cheap;
+  private long overdue;
   private int voters = 1;
-  private long charged;
-  private int commands;
-  private long ownWork;
-  private long allWork;
-  private long shortestBatch = -1;
+  private int fairCommands;
+
+  /** The part of all lanes that belongs to callers that slow down when they wait. */
+  private long awaitedCharge;
+
+  /** What the fair lane gets beyond its limit, because others hold its commands up. */
+  private long widened;
+
+  /** Commands that entered before the last change of leader have an older one. */
+  private int epoch;
 
   /** The shortest of the last three times to commit a command; 0 before the first. */
+  private long shortestCommit;
+
   private long latency;
 
   private long lastCommit = MAX_LATENCY;
@@ -43,58 +65,127 @@ final class LogWindow {
 
   private long timedSince;
 
+  LogWindow(ApplyTime time, long requestTimeout) {
+    this.time = time;
+    this.maxWidenedRound = requestTimeout / 2;
+  }
+
   void setVoters(int count) {
     voters = Math.max(1, count);
   }
 
-  /** By how much the other members' commands slow this member's down. */
-  double stretch() {
-    return allWork == 0 ? 1 : Math.min(2.0 * voters, (double) allWork / Math.max(1, ownWork));
+  private void addCharge(Lane lane, long nanos) {
+    switch (lane) {
+      case FAIR -> fair += nanos;
+      case CHEAP -> cheap += nanos;
+      case OVERDUE -> overdue += nanos;
+    }
   }
 
-  private boolean isAlone() {
-    return stretch() <= ALONE;
-  }
-
-  /** A machine with a high cost per batch must be able to get larger batches. */
+  /** Shards that compete for a thread need a short window too, also on a single member. */
   private long share() {
-    return Math.max(isAlone() ? WORK : WORK / voters, 2 * shortestBatch);
+    return time.isAlone() ? WORK : WORK / Math.max(3, voters);
+  }
+
+  private long quarter() {
+    return (share() + latency) / 4;
   }
 
   long chargeOf(Proposal<?> command) {
-    return command.origin.isCommand() ? command.kind.charge((share() + latency) / 4) : 0;
+    return command.origin.isCommand() ? command.kind.charge(quarter()) : 0;
+  }
+
+  /** Overdue commands displace the others, but leave them a quarter. */
+  private long fairLimit() {
+    return Math.max(quarter(), share() + latency - overdue) + widened;
   }
 
   boolean hasRoom() {
-    return charged < share() + latency || isStarved();
+    return fair < fairLimit() || isStarved();
   }
 
   /** It is refilled only once half has run, so that commands keep arriving in batches. */
   boolean needsRefill() {
-    return charged <= share() / 2 + latency || isStarved();
+    long limit = fairLimit();
+    return fair <= limit - Math.min(limit, share()) / 2 || isStarved();
   }
 
-  /** A sole sender's next command must commit while its last one runs. */
+  /** The main sender's next command must commit while its last one runs. */
   private boolean isStarved() {
-    return commands < (isAlone() ? 2 : 1);
+    return fairCommands < (time.isMainSender() && overdue == 0 ? 2 : 1);
   }
 
-  void enter(Proposal<?> command) {
+  /**
+   * Whether the command may pass a full window. Otherwise a lease's renewal would wait for a long
+   * command, and get its time only after that. A command may take a quarter of what is free, so
+   * that the cheapest ones always fit.
+   */
+  boolean hasCheapRoom(Proposal<?> command, long now) {
+    long limit = WORK / 5 + time.recentPause(now) / 16;
+    return command.kind.isMeasured() && 4 * chargeOf(command) <= limit - cheap;
+  }
+
+  /**
+   * Whether an overdue command fits. A caller that has the machine to itself gains nothing by it.
+   *
+   * @param callers how many steady callers wait
+   * @param widening what the lane gets beyond its limit
+   */
+  boolean hasOverdueRoom(int callers, long widening) {
+    // The fair lane exceeds its quarter by up to one command.
+    long fairLane = quarter() + fair / Math.max(1, fairCommands);
+    long others = Math.min(fairLane + cheap, Math.max(callers > 1 ? quarter() : 0, awaitedCharge));
+    return overdue
+        < time.overdueLimit(others) + (time.lastRound() < maxWidenedRound ? widening : 0);
+  }
+
+  /** Called at each tick while commands wait. {@code hasLate}: a pool or burst is overdue. */
+  void update(boolean hasLate, long now) {
+    widened = hasLate ? time.lastingDelay() : 0;
+    time.update(overdue, shortestCommit, now);
+  }
+
+  /** How long a command that enters now waits in the log, by the lower of two estimates. */
+  long expectedWait() {
+    long work = fair + cheap + overdue;
+    return Math.min(time.lastRound(), latency + (long) (work * time.stretch()));
+  }
+
+  void enter(Proposal<?> command, Lane lane, boolean isAwaited) {
     command.charge = chargeOf(command);
-    charged += command.charge;
-    commands++;
-    command.kind.inLog++;
+    command.isAwaited = isAwaited;
+    awaitedCharge += isAwaited ? command.charge : 0;
+    command.lane = lane;
+    command.epoch = epoch;
+    addCharge(lane, command.charge);
+    fairCommands += lane == Lane.FAIR ? 1 : 0;
+    command.kind.countInLog(1);
+    time.onEntered();
   }
 
   /** The command has run or ended. Does nothing if it has left already. */
   void leave(Proposal<?> command) {
-    if (command.charge != Proposal.NO_CHARGE) {
-      charged -= command.charge;
-      commands--;
-      command.kind.inLog--;
-      command.charge = Proposal.NO_CHARGE;
-      timed = timed == command ? null : timed;
+    if (command.charge == Proposal.NO_CHARGE) {
+      return;
     }
+    if (command.epoch == epoch) {
+      addCharge(command.lane, -command.charge);
+      fairCommands -= command.lane == Lane.FAIR ? 1 : 0;
+      awaitedCharge -= command.isAwaited ? command.charge : 0;
+      time.onLeft();
+    }
+    command.kind.countInLog(-1);
+    command.charge = Proposal.NO_CHARGE;
+    timed = timed == command ? null : timed;
+  }
+
+  /** Commands that a lost leader has taken end only by their timeout, and must not block others. */
+  void onLeaderChanged() {
+    epoch++;
+    fair = cheap = overdue = 0;
+    awaitedCharge = fairCommands = 0;
+    timed = null;
+    time.onAllLeft();
   }
 
   boolean isTiming() {
@@ -111,29 +202,13 @@ final class LogWindow {
   }
 
   void onTimedCommitted(long now) {
-    // Not of all: after a disk or link has slowed down, a short window would leave apply idle.
-    long commit = Math.min(now - timedSince, MAX_LATENCY);
-    latency = Math.min(commit, Math.min(lastCommit, commitBefore));
+    // Take the minimum of only the last three commits. An all-time minimum would keep the window
+    // short after a link has slowed down.
+    long commit = now - timedSince;
+    shortestCommit = Math.min(commit, Math.min(lastCommit, commitBefore));
+    latency = Math.min(shortestCommit, MAX_LATENCY);
     commitBefore = lastCommit;
     lastCommit = commit;
     timed = null;
-  }
-
-  /** A replay, or what other members sent long ago, must not stretch the waits of a new queue. */
-  void fadeEarlierWork() {
-    long divisor = 1 + allWork / (WORK / 8);
-    ownWork /= divisor;
-    allWork /= divisor;
-  }
-
-  void onBatch(long ownNanos, long otherNanos) {
-    long nanos = ownNanos + otherNanos;
-    shortestBatch = shortestBatch < 0 ? nanos : Math.min(shortestBatch, nanos);
-    if (allWork > SHARE_PERIOD) {
-      ownWork /= 2;
-      allWork /= 2;
-    }
-    ownWork += ownNanos;
-    allWork += nanos;
   }
 }

@@ -60,8 +60,17 @@ public final class Proposal<R> extends Request<R> {
   /** When it joined its line, in nanoseconds; of no meaning if it did not wait. */
   long linedAt;
 
-  /** The nanoseconds that it holds of the {@link LogWindow}. */
+  /** How many commands its line held when it had joined. */
+  int place;
+
+  /** The nanoseconds that it holds of the {@link LogWindow}, where, and under which leader. */
   long charge = NO_CHARGE;
+
+  LogWindow.Lane lane;
+  int epoch;
+
+  /** Whether it came from a line whose caller slows down when it waits. */
+  boolean isAwaited;
 
   /** How long the state machine took for it. Set by the apply worker, like the next. */
   public long runNanos;

@@ -54,6 +54,10 @@ public final class WaitingCommands<R> implements CommandAdmission.Outlet {
     admission.setVoters(count);
   }
 
+  public void onLeaderChanged() {
+    admission.onLeaderChanged();
+  }
+
   public void add(Proposal<R> proposal) {
     if (proposal.isInternal && proposal.origin.isCommand()) {
       proposer.add(proposal);

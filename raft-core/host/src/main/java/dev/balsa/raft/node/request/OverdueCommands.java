@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.request;
+
+import dev.balsa.raft.load.Overload;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the commands that arrival order would have served by now.
+ *
+ * <p>Equal shares starve a caller that needs more than its share, because workers that await their
+ * results take all that they are given. A fixed window starves it if queries or rivals hold the
+ * window's commands up. Both show in one symptom: a command has waited about as long as all the
+ * waiting work would take. It is then <em>overdue</em>. A flood is never overdue, because it adds
+ * more than a second of work per second.
+ *
+ * <p><b>Threads.</b> Guarded by its {@link CommandAdmission}. Times are in nanoseconds.
+ */
+@NullMarked
+final class OverdueCommands {
+  /** A caller that slows down by itself can give way to light callers for this much longer. */
+  private static final long GRACE = TimeUnit.MILLISECONDS.toNanos(1500);
+
+  /**
+   * The most work of such callers that counts as waiting ahead of a steady one. It delays that by
+   * up to 4.4 s, which must stay below the wait at which an overload can begin.
+   */
+  private static final long MAX_YIELDED = TimeUnit.SECONDS.toNanos(2);
+
+  private final LogWindow window;
+  private final Overload overload;
+  private final long maxCredit;
+
+  /** The virtual time of the overdue lane, as in start-time fair queueing. */
+  private long turn;
+
+  /** The work that may still enter the lane, as of {@code takenAt}. */
+  private long credit;
+
+  private long takenAt;
+
+  /** The shortest wait of the oldest overdue command since the lane has been full. */
+  private long ageWhenFull = Long.MAX_VALUE;
+
+  OverdueCommands(LogWindow window, Overload overload, long tick, long now) {
+    this.maxCredit = 2 * tick;
+    this.takenAt = now;
+    this.window = window;
+    this.overload = overload;
+  }
+
+  /**
+   * Takes the overdue commands of the callers that do not slow down. An import does not count as
+   * waiting ahead of ordinary callers.
+   */
+  void takeSteady(Collection<Line> busy, List<Line> late, long now, Consumer<Proposal<?>> to) {
+    List<Line> lines = new ArrayList<>(busy);
+    lines.removeIf(line -> !line.growth.isGrowing(now));
+    for (Line line : late) {
+      // Half of the fair lane may be too little to meet a deadline that arrival order would meet.
+      if (!line.growth.isGrowing(now)
+          && line.age(now) > line.first().origin.source().timeoutNanos() / 2) {
+        lines.add(line);
+      }
+    }
+    int callers = lines.size();
+    long others = demandOf(busy, line -> !line.growth.isGrowing(now) && !line.isPatient, now);
+    long yielded = Math.min(MAX_YIELDED, others);
+    // A backlog enters no faster than the machine works, or a light caller would wait for all of
+    // it.
+    credit = Math.min(credit, 0) + Math.min(now - takenAt, maxCredit);
+    takenAt = now;
+    while (!lines.isEmpty() && credit > 0) {
+      long all = yielded + demandOf(lines, line -> true, now);
+      long ordinary = yielded + demandOf(lines, line -> !line.isPatient, now);
+      Line oldest =
+          oldestOf(
+              lines,
+              line ->
+                  isDue(line, line.isPatient ? all : ordinary, now) || isSmall(line, lines, now),
+              now);
+      if (oldest == null) {
+        break;
+      }
+      if (!window.hasOverdueRoom(callers, 0)) {
+        ageWhenFull = Math.min(ageWhenFull, oldest.age(now));
+        if (!window.hasOverdueRoom(callers, widening(oldest, ordinary, now))) {
+          return;
+        }
+      }
+      Line next = nextInTurn(lines, oldest, now);
+      turn = Math.max(turn, next.overdueTurn);
+      long cost = Math.max(1, next.first().kind.cost());
+      next.overdueTurn = turn + (isSmall(next, lines, now) ? cost / 2 : cost);
+      credit -= cost;
+      to.accept(next.removeFirst());
+      if (next.size() == 0) {
+        lines.remove(next);
+      }
+    }
+    ageWhenFull = window.hasOverdueRoom(callers, 0) ? Long.MAX_VALUE : ageWhenFull;
+  }
+
+  /** Random arrivals can exceed the capacity for some seconds, so a quarter more is tolerated. */
+  private boolean isDue(Line line, long work, long now) {
+    return !overload.isShortened() && line.age(now) > work - work / 5 + line.growth.grace(now);
+  }
+
+  /**
+   * Whether the caller falls behind although it needs less than its equal share of half the
+   * machine. On a flooded member it would otherwise lose that share to other members' overdue
+   * commands.
+   */
+  private static boolean isSmall(Line line, List<Line> lines, long now) {
+    return line.growth.hasJustGrown(now) && line.age(now) > 2L * lines.size() * line.demand(now);
+  }
+
+  /**
+   * What the lane gets beyond its limit while a caller that needs over two fifths of the machine
+   * falls behind. The clients of a flood that is spread over members or shards usually need less
+   * each.
+   */
+  private long widening(Line line, long work, long now) {
+    long age = line.age(now);
+    boolean isNeeded = !overload.isOverloaded() && work <= age && line.work() > age / 5 * 2;
+    return isNeeded ? Math.max(0, 3 * (age - ageWhenFull) - GRACE) : 0;
+  }
+
+  /**
+   * The lane may be too narrow for all, as in a flood that is spread over the members. Callers that
+   * are falling behind right now then share it equally, so that a small one keeps its fair share.
+   */
+  private static Line nextInTurn(List<Line> lines, Line oldest, long now) {
+    Line next = oldest;
+    for (Line line : lines) {
+      if (line.growth.hasJustGrown(now) && line.overdueTurn < next.overdueTurn) {
+        next = line;
+      }
+    }
+    return next;
+  }
+
+  /** The pools, bursts and imports that are overdue. */
+  List<Line> late(Collection<Line> busy, long now) {
+    long work = demandOf(busy, line -> true, now);
+    List<Line> late = new ArrayList<>();
+    for (Line line : busy) {
+      // The end of a burst is not late merely because the rest has run.
+      long ahead = work - line.work() + line.peakWork();
+      // An import yields to the others until it has waited twice as long.
+      long allowed = (line.isPatient ? 2 * ahead : ahead) + GRACE;
+      if (line.age(now) > allowed && !line.growth.hasJustGrown(now) && !overload.isShortened()) {
+        late.add(line);
+      }
+    }
+    return late;
+  }
+
+  private static long demandOf(Collection<Line> lines, Predicate<Line> counts, long now) {
+    long work = 0;
+    for (Line line : lines) {
+      work += counts.test(line) ? line.demand(now) : 0;
+    }
+    return work;
+  }
+
+  static @Nullable Line oldestOf(Collection<Line> lines, Predicate<Line> test, long now) {
+    Line oldest = null;
+    for (Line line : lines) {
+      if (test.test(line) && (oldest == null || line.age(now) > oldest.age(now))) {
+        oldest = line;
+      }
+    }
+    return oldest;
+  }
+}

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.service;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Admission harms no caller that arrival order would serve; see {@link MixSearch}. */
+@Timeout(1200)
+class MixSearchTest {
+  /** In each, the release 9a140618 lets a front end's calls fail. */
+  @ParameterizedTest
+  @ValueSource(longs = {2, 6})
+  void aFrontEndIsServedBesideCallersThatAwaitTheirResults(long seed) {
+    MixVerdict verdict = MixSearch.judge(seed);
+    assertThat(verdict.isVacuous).isFalse();
+    assertThat(verdict.faults).as("%s", verdict).isEmpty();
+    assertThat(verdict.delays).as("%s", verdict).isEmpty();
+  }
+
+  @Test
+  @Tag("slow")
+  void twentyMixes() {
+    search(11, 30);
+  }
+
+  @Test
+  @Tag("extended")
+  void allMixesThatTheReleaseHasRun() {
+    search(1, MixSearch.RECORDED_SEEDS);
+  }
+
+  /**
+   * {@code .ci/seeds} sets the properties. A short search may meet more than its share of delays.
+   */
+  @Test
+  @Tag("slow")
+  @Timeout(value = 10, unit = TimeUnit.DAYS)
+  void anySeeds() throws IOException {
+    long first = Long.getLong("mixes.seed", 4);
+    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(Long.getLong("mixes.seconds", 0));
+    List<MixVerdict> verdicts = new ArrayList<>();
+    do {
+      verdicts.add(MixSearch.judge(first + verdicts.size()));
+    } while (System.nanoTime() - end < 0);
+
+    List<MixVerdict> failed = verdicts.stream().filter(each -> !each.faults.isEmpty()).toList();
+    Files.writeString(
+        Path.of("target", "mixes.txt"),
+        "%s mixes from seed %s: %s failed, %s had delays, and %s were exempt as overloaded%n"
+            .formatted(
+                verdicts.size(),
+                first,
+                failed.size(),
+                verdicts.stream().filter(each -> !each.delays.isEmpty()).count(),
+                verdicts.stream().filter(each -> each.isVacuous).count()));
+    assertThat(failed).isEmpty();
+  }
+
+  private static void search(long first, long last) {
+    List<MixVerdict> verdicts =
+        LongStream.rangeClosed(first, last).mapToObj(MixSearch::judge).toList();
+    assertThat(verdicts).filteredOn(each -> !each.faults.isEmpty()).isEmpty();
+    assertThat(verdicts)
+        .filteredOn(each -> !each.delays.isEmpty())
+        .hasSizeLessThanOrEqualTo(verdicts.size() / 20);
+    assertThat(verdicts).filteredOn(each -> each.isVacuous).hasSizeLessThan(verdicts.size() / 3);
+  }
+}
