@@ -2,10 +2,12 @@
 package dev.balsa.remote;
 
 import dev.balsa.raft.spi.dns.HostNames;
+import dev.balsa.remote.common.Wire;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
 import io.grpc.Status;
 import io.grpc.StatusOr;
+import io.netty.channel.EventLoop;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -35,13 +37,19 @@ final class AddressLookup extends NameResolver.Factory {
   private final String host;
   private final int port;
   private final AddressRotation rotation;
+  private final EventLoop loop;
   private final Consumer<Throwable> onFailure;
   private final AtomicBoolean isChecking = new AtomicBoolean();
   private volatile @Nullable Executor executor;
   private volatile List<InetAddress> dialed = List.of();
   private volatile boolean hasMoved;
 
-  AddressLookup(InetSocketAddress target, AddressRotation rotation, Consumer<Throwable> onFailure) {
+  AddressLookup(
+      InetSocketAddress target,
+      AddressRotation rotation,
+      EventLoop loop,
+      Consumer<Throwable> onFailure) {
+    this.loop = loop;
     this.onFailure = onFailure;
     this.rotation = rotation;
     this.host = target.getHostString();
@@ -82,7 +90,9 @@ final class AddressLookup extends NameResolver.Factory {
         NameResolver.ResolutionResult.newBuilder()
             .setAddressesOrError(StatusOr.fromValue(groups))
             .build();
-    ofChannel.execute(() -> listener.onResult2(result));
+    // The thread that enters the channel's executor also runs the tasks that others add meanwhile.
+    // This one could run those of a close after the loop has stopped, and gRPC would log a panic.
+    Wire.post(loop, () -> ofChannel.execute(() -> listener.onResult2(result)));
   }
 
   @Override

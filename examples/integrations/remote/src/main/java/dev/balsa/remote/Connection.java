@@ -123,7 +123,7 @@ final class Connection implements StreamObserver<ResponseBatch> {
   void open(Function<String, ChannelCredentials> credentials, AddressRotation rotation) {
     try {
       InetSocketAddress target = Wire.address(address);
-      lookup = new AddressLookup(target, rotation, this::onError);
+      lookup = new AddressLookup(target, rotation, hosts.loop, this::onError);
       // Each channel has its own TLS context and makes one connection, so no session is resumed.
       channel =
           NettyChannelBuilder.forTarget(

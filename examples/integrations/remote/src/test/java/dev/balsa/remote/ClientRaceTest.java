@@ -7,16 +7,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.contract.Preemption;
 import dev.balsa.raft.service.Codec;
+import dev.balsa.remote.common.Wire;
 import dev.balsa.remote.proto.Response;
+import io.grpc.NameResolver;
+import io.grpc.Status;
+import io.grpc.SynchronizationContext;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.SingleThreadEventExecutor;
 import java.lang.reflect.Field;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.net.URI;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -125,6 +134,46 @@ class ClientRaceTest {
         .failsWithin(DEADLINE)
         .withThrowableOfType(ExecutionException.class)
         .withCauseInstanceOf(RemoteRefusedException.class);
+  }
+
+  @Test
+  void aLookUpThatEndsAfterCloseDoesNotEnterGrpc() throws Exception {
+    List<Runnable> lookUps = new ArrayList<>();
+    List<Throwable> failures = new CopyOnWriteArrayList<>();
+    NameResolver.Args arguments =
+        NameResolver.Args.newBuilder()
+            .setDefaultPort(1)
+            .setProxyDetector(any -> null)
+            .setSynchronizationContext(new SynchronizationContext((thread, e) -> failures.add(e)))
+            .setServiceConfigParser(
+                new NameResolver.ServiceConfigParser() {
+                  @Override
+                  public NameResolver.ConfigOrError parseServiceConfig(Map<String, ?> config) {
+                    return null;
+                  }
+                })
+            .setOffloadExecutor(lookUps::add)
+            .build();
+    new AddressLookup(Wire.address("127.0.0.1:1"), new AddressRotation(), loop, failures::add)
+        .newNameResolver(URI.create(AddressLookup.TARGET), arguments)
+        .start(
+            new NameResolver.Listener2() {
+              @Override
+              public void onResult(NameResolver.ResolutionResult result) {
+                failures.add(new AssertionError("gRPC has received a result"));
+              }
+
+              @Override
+              public void onError(Status error) {
+                failures.add(error.asException());
+              }
+            });
+
+    client.close();
+    assertThat(loop.awaitTermination(DEADLINE_SECONDS, TimeUnit.SECONDS)).isTrue();
+    lookUps.get(0).run();
+
+    assertThat(failures).isEmpty();
   }
 
   private CompletableFuture<?> pauseForADay() {
