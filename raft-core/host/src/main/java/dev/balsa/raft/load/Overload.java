@@ -143,11 +143,16 @@ public final class Overload {
    * @return whether the queue must now be cut back to {@link #maxWait}
    */
   public boolean update(long length, long wait, long now) {
-    return update(length, wait, false, now);
+    return update(length, wait, true, false, now);
   }
 
-  /** The same. With {@code isWidespread}, many callers cause the growth, which makes it certain. */
-  public boolean update(long length, long wait, boolean isWidespread, long now) {
+  /**
+   * The same, with what else is known about the queue.
+   *
+   * @param isSteep whether its callers ask for much more than they get
+   * @param isWidespread whether many callers fall behind together
+   */
+  public boolean update(long length, long wait, boolean isSteep, boolean isWidespread, long now) {
     // An empty queue is not updated, so its probe and that probe's findings may be hours old.
     isProbing &= length > 0 || now - pressedAt <= QUIET;
     growingProbes = length > 0 ? growingProbes : 0;
@@ -166,7 +171,7 @@ public final class Overload {
       peakLength = Math.max(peakLength, length);
     }
     boolean hasSecondHalf = isProbing && now - probeStart >= PROBE / 2;
-    boolean isOutrun = hasSecondHalf && isOutrun(length, wait, isWidespread);
+    boolean isOutrun = hasSecondHalf && isOutrun(length, wait, isSteep, isWidespread);
     // An overload resumes at the first growth. A new one must last, or a pool that is still
     // starting its workers would be refused.
     boolean isDecided = (isOverloaded && isOutrun) || (isProbing && now - probeStart >= PROBE);
@@ -176,7 +181,7 @@ public final class Overload {
     return isDecided && endProbe(isOutrun, now);
   }
 
-  private boolean isOutrun(long length, long wait, boolean isWidespread) {
+  private boolean isOutrun(long length, long wait, boolean isSteep, boolean isWidespread) {
     double growth = Math.min(GROWTH, GROWTH_NANOS / Math.max(1, wait));
     boolean hasGrown = length + lateRefusals > (1 + growth) * peakLength + 1;
     if (isOverloaded) {
@@ -185,7 +190,7 @@ public final class Overload {
     // A queue that grows slowly, or in one step, may still settle at a wait that is acceptable.
     boolean isFast =
         peakLength > (1 + FAST_GROWTH) * firstLength && length > (1 + FAST_GROWTH) * peakLength;
-    boolean isCertain = isFast || isWidespread || lateRefusals > 0;
+    boolean isCertain = (isSteep && (isFast || isWidespread)) || lateRefusals > 0;
     boolean isLasting =
         wait > normalWait / 2 && growingProbes >= LASTING_PROBES && length > firstLength;
     return (hasHiddenGrowth || isLasting || (hasGrown && isCertain)) && wait > longWait;

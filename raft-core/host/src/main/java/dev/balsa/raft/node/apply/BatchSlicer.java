@@ -32,8 +32,6 @@ final class BatchSlicer {
   /** Returns whether progress should be reported now, before the worker's next task. */
   boolean onApplied(int entries, long nanos) {
     long predicted = entries * PREDICTED_NANOS / Math.max(1, nanos);
-    // A short batch may have been mostly a sync, and says little about a long one.
-    predicted = nanos < PREDICTED_NANOS / 2 ? Math.max(predicted, maxEntries / 2) : predicted;
     maxEntries = (int) Math.max(MIN_ENTRIES, Math.min(MAX_ENTRIES, predicted));
     unreportedNanos += nanos;
     return unreportedNanos >= REPORT_NANOS;

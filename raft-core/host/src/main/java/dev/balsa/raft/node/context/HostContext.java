@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.context;
 
+import dev.balsa.raft.load.HostLoad;
 import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.NodeListener;
@@ -98,8 +99,7 @@ public final class HostContext {
   /** Runs the apply tasks; null if a single worker does. */
   public final @Nullable MailboxPool applyPool;
 
-  /** The time that all groups have spent in commands, by which each learns of the others' load. */
-  public final AtomicLong commandNanos = new AtomicLong();
+  public final HostLoad load = new HostLoad();
 
   /** For file work of the whole host. That of a group goes to {@link #snapshotsOf}. */
   public final Mailbox snapshots = new Mailbox();

@@ -469,7 +469,9 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
       long settled = group.ticks() + 4L * context.options.electionTicks() + leaseTicks;
       expect(settled);
       proposer.onLeaderChanged(settled);
-      lines.onLeaderChanged();
+      if (now.leader() != 0) {
+        lines.onLeaderChanged();
+      }
       reads.onLeaderChanged();
       transfers.settle(now.role(), now.leader());
     }

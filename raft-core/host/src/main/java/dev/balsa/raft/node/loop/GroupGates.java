@@ -42,8 +42,7 @@ public final class GroupGates {
   final RequestGate messages;
 
   GroupGates(HostContext context, RequestGate messages, Runnable wakeLoop) {
-    this.commands =
-        new CommandAdmission(context.clock, context.options, context.commandNanos, wakeLoop);
+    this.commands = new CommandAdmission(context.clock, context.options, context.load, wakeLoop);
     this.queries = new QueryAdmission(context.clock, context.options);
     int capacity = context.options.inboxCapacity();
     this.requests = new RequestGate(context.gate, capacity, context.options.inboxBytes());

@@ -2,6 +2,7 @@
 package dev.balsa.raft.node.request;
 
 import dev.balsa.raft.load.Cost;
+import dev.balsa.raft.load.HostLoad;
 import dev.balsa.raft.load.Origin;
 import dev.balsa.raft.load.Overload;
 import dev.balsa.raft.load.Source;
@@ -13,7 +14,6 @@ import dev.balsa.raft.node.sched.RequestGate;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -86,20 +86,18 @@ public final class CommandAdmission {
   /**
    * Creates the admission of one group.
    *
-   * @param hostWork shared by the host's groups, which add the time of their commands to it
+   * @param host shared by the groups on the same apply threads
    * @param wakeLoop makes the loop call {@link #release}
    */
-  public CommandAdmission(
-      NanoClock clock, NodeOptions options, AtomicLong hostWork, Runnable wakeLoop) {
+  public CommandAdmission(NanoClock clock, NodeOptions options, HostLoad host, Runnable wakeLoop) {
     this.clock = clock;
     this.options = options;
     this.wakeLoop = wakeLoop;
-    this.time = new ApplyTime(clock, hostWork, options.applyThreads());
+    this.time = new ApplyTime(clock, host.work, options.applyThreads());
     this.window = new LogWindow(time, options.requestTimeout().toNanos());
     this.lines = new Lines(clock);
     this.overload = new Overload(options.requestTimeout());
-    this.overdue =
-        new OverdueCommands(window, overload, options.tick().toNanos(), clock.nanoTime());
+    this.overdue = new OverdueCommands(window, overload, host.backlog, options, clock.nanoTime());
   }
 
   boolean hasWaiting() {
@@ -198,7 +196,9 @@ public final class CommandAdmission {
       return false;
     }
     long inLog = isProven() ? window.expectedWait() : 0;
-    long toResult = inLog == 0 ? 0 : inLog + kind.cost() + Math.min(inLog, BATCH) / 2;
+    // Capped, or a type that was once slow would never run, and never be measured, again.
+    long cost = Math.min(kind.cost(), timeout / 2);
+    long toResult = inLog == 0 ? 0 : inLog + cost + Math.min(inLog, BATCH) / 2;
     // The last eighth is for the way back.
     return wait + toResult > timeout - Math.min(SECOND, timeout / 8);
   }
@@ -248,7 +248,6 @@ public final class CommandAdmission {
     }
     if (isFirst) {
       overload.update(0, 0, now);
-      window.update(false, now);
       if (!isProven()) {
         time.fadeEarlierWork();
       }
@@ -288,7 +287,17 @@ public final class CommandAdmission {
     while (!lines.isEmpty() && window.hasRoom()) {
       sendFromLine(lines.removeNext(now), Lane.FAIR, outlet, now);
     }
-    hasWaiting = !lines.isEmpty();
+    onLinesShortened();
+  }
+
+  /** No tick updates empty lines, so what the last one has decided must not outlast them. */
+  private void onLinesShortened() {
+    if (hasWaiting && lines.isEmpty()) {
+      hasWaiting = false;
+      lines.prefer(List.of(), false);
+      window.update(false, clock.nanoTime());
+      overdue.reportBacklog(0);
+    }
   }
 
   /** Ends a command whose result would come too late. In the log it would only delay the others. */
@@ -310,27 +319,35 @@ public final class CommandAdmission {
   /** Removes each waiting command that {@code takes} has ended. */
   synchronized void sweep(Predicate<Proposal<?>> takes) {
     lines.sweep(takes);
-    hasWaiting = !lines.isEmpty();
+    onLinesShortened();
   }
 
   /** Called at each tick while commands wait. */
   synchronized void update(Outlet outlet) {
     long now = clock.nanoTime();
-    for (Line line : lines.busy()) {
-      sendCheap(line, outlet, now);
+    // Without a leader, commands stay in their lines, from where they can still be withdrawn.
+    boolean hasLeader = outlet.leader() != 0;
+    if (hasLeader) {
+      lines.busy().forEach(line -> sendCheap(line, outlet, now));
     }
     sweep(command -> maybeWithdraw(command, outlet, now));
     List<Line> late = overdue.late(lines.busy(), now);
-    lines.favor(late);
-    window.update(!late.isEmpty(), now);
-    overdue.takeSteady(
-        lines.busy(), late, now, command -> sendFromLine(command, Lane.OVERDUE, outlet, now));
+    boolean isSteadyBehind =
+        lines.busy().stream()
+            .anyMatch(
+                line -> !line.isPatient && line.growth.isGrowing(now) && line.age(now) > SECOND);
+    lines.prefer(late, isSteadyBehind);
+    window.update(!late.isEmpty() && !isSteadyBehind, now);
+    if (hasLeader) {
+      overdue.takeSteady(
+          lines.busy(), late, now, command -> sendFromLine(command, Lane.OVERDUE, outlet, now));
+    }
     lines.removeEmpty();
     if (updateOverload(now)) {
       lines.busy().forEach(line -> cutBack(line, outlet, now));
       lines.removeEmpty();
     }
-    hasWaiting = !lines.isEmpty();
+    onLinesShortened();
   }
 
   /** A light caller may have found the lane full. */
@@ -370,7 +387,9 @@ public final class CommandAdmission {
         wait > 0 && longest != null && longest.hasFullWindow()
             ? Math.max(wait, longest.age(now))
             : wait;
-    return overload.update(length, wait, callers >= MANY_CALLERS, now);
+    // A caller that asks for little more than it gets may be starved for a moment, and no flood.
+    boolean isSteep = stretched(work) > age + age / 2;
+    return overload.update(length, wait, isSteep, callers >= MANY_CALLERS, now);
   }
 
   private void cutBack(Line line, Outlet outlet, long now) {
@@ -424,8 +443,8 @@ public final class CommandAdmission {
    * @param awaited this member's commands among its first {@code length} entries
    * @param nanos the time of all of its commands
    * @param slowest the time of the slowest one
-   * @param isAveraged whether only the mean of several commands is known, which then replaces the
-   *     means of earlier, smaller batches
+   * @param isAveraged whether only the mean of several commands is known, which then replaces
+   *     higher means of earlier, smaller batches
    */
   public synchronized void onBatch(
       @Nullable Proposal<?> @Nullable [] awaited,
@@ -440,7 +459,7 @@ public final class CommandAdmission {
     for (int i = 0; awaited != null && i < length; i++) {
       Proposal<?> command = awaited[i];
       if (command != null && command.kind != null) {
-        if (isAveraged && command.kind != last) {
+        if (isAveraged && command.kind != last && command.runNanos < command.kind.cost()) {
           command.kind.forgetCost();
           last = command.kind;
         }

@@ -23,6 +23,15 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class Lines {
+  /** An import that yields gets this fraction of another line's time, so it still advances. */
+  private static final int YIELDING_FACTOR = 4;
+
+  /** They are scanned for each command. Further ones get their turn at a later tick. */
+  private static final int MAX_FAVORED = 64;
+
+  private static final Comparator<Line> OLDEST_FIRST =
+      (one, other) -> Long.signum(one.first().linedAt - other.first().linedAt);
+
   private final NanoClock clock;
   private final Map<Object, Line> ordinary = new WeakHashMap<>(2);
   private final Map<Object, Line> patient = new WeakHashMap<>(2);
@@ -47,6 +56,7 @@ final class Lines {
   private List<Line> favored = List.of();
 
   private long owed;
+  private int patientFactor = 1;
 
   Lines(NanoClock clock) {
     this.clock = clock;
@@ -84,8 +94,12 @@ final class Lines {
     }
   }
 
-  void favor(List<Line> lines) {
-    favored = lines;
+  /**
+   * Called at each tick. {@code isSteadyBehind}: an ordinary caller that cannot slow down waits.
+   */
+  void prefer(List<Line> late, boolean isSteadyBehind) {
+    favored = late.stream().sorted(OLDEST_FIRST).limit(MAX_FAVORED).toList();
+    patientFactor = isSteadyBehind ? YIELDING_FACTOR : 1;
   }
 
   Proposal<?> removeNext(long now) {
@@ -101,7 +115,7 @@ final class Lines {
       return oldest.removeFirst();
     }
     Line line = busy.remove();
-    line.served += costOfFirst(line);
+    line.served += costOfFirst(line) * (line.isPatient ? patientFactor : 1);
     Proposal<?> command = line.removeFirst();
     owed = Math.min(0, owed + Math.max(1, command.kind.cost()));
     virtualTime += command.kind.cost() / (busy.size() + 1);

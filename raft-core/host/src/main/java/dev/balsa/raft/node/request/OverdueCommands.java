@@ -2,10 +2,12 @@
 package dev.balsa.raft.node.request;
 
 import dev.balsa.raft.load.Overload;
+import dev.balsa.raft.node.NodeOptions;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
@@ -17,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Equal shares starve a caller that needs more than its share, because workers that await their
  * results take all that they are given. A fixed window starves it if queries or rivals hold the
  * window's commands up. Both show in one symptom: a command has waited about as long as all the
- * waiting work would take. It is then <em>overdue</em>. A flood is never overdue, because it adds
- * more than a second of work per second.
+ * waiting work would take. It is then <em>overdue</em>. A flood on this host is not overdue,
+ * because it adds much more than a second of work per second.
  *
  * <p><b>Threads.</b> Guarded by its {@link CommandAdmission}. Times are in nanoseconds.
  */
@@ -33,9 +35,19 @@ final class OverdueCommands {
    */
   private static final long MAX_YIELDED = TimeUnit.SECONDS.toNanos(2);
 
+  /** Choosing a line scans all of them, so one choice takes this much work, and a tick has few. */
+  private static final long QUANTUM = TimeUnit.MILLISECONDS.toNanos(2);
+
+  private static final int MAX_CHOICES = 200;
+
   private final LogWindow window;
   private final Overload overload;
+  private final AtomicLong hostBacklog;
+  private final int threads;
   private final long maxCredit;
+
+  /** This group's part of the host's backlog. */
+  private long reported;
 
   /** The virtual time of the overdue lane, as in start-time fair queueing. */
   private long turn;
@@ -48,8 +60,11 @@ final class OverdueCommands {
   /** The shortest wait of the oldest overdue command since the lane has been full. */
   private long ageWhenFull = Long.MAX_VALUE;
 
-  OverdueCommands(LogWindow window, Overload overload, long tick, long now) {
-    this.maxCredit = 2 * tick;
+  OverdueCommands(
+      LogWindow window, Overload overload, AtomicLong hostBacklog, NodeOptions options, long now) {
+    this.hostBacklog = hostBacklog;
+    this.threads = options.applyThreads();
+    this.maxCredit = 2 * options.tick().toNanos();
     this.takenAt = now;
     this.window = window;
     this.overload = overload;
@@ -70,20 +85,23 @@ final class OverdueCommands {
       }
     }
     int callers = lines.size();
+    reportBacklog(demandOf(lines, line -> !line.isPatient, now));
+    long shards = otherShards();
     long others = demandOf(busy, line -> !line.growth.isGrowing(now) && !line.isPatient, now);
-    long yielded = Math.min(MAX_YIELDED, others);
+    long yielded = Math.min(MAX_YIELDED, others) + shards;
     // A backlog enters no faster than the machine works, or a light caller would wait for all of
     // it.
-    credit = Math.min(credit, 0) + Math.min(now - takenAt, maxCredit);
+    credit = Math.min(maxCredit, Math.min(credit, 0) + now - takenAt);
     takenAt = now;
-    while (!lines.isEmpty() && credit > 0) {
+    for (int choices = 0; choices < MAX_CHOICES && !lines.isEmpty() && credit > 0; choices++) {
       long all = yielded + demandOf(lines, line -> true, now);
       long ordinary = yielded + demandOf(lines, line -> !line.isPatient, now);
       Line oldest =
           oldestOf(
               lines,
               line ->
-                  isDue(line, line.isPatient ? all : ordinary, now) || isSmall(line, lines, now),
+                  isDue(line, line.isPatient ? all : ordinary, now)
+                      || (line.age(now) > shards && isSmall(line, lines, now)),
               now);
       if (oldest == null) {
         break;
@@ -96,15 +114,29 @@ final class OverdueCommands {
       }
       Line next = nextInTurn(lines, oldest, now);
       turn = Math.max(turn, next.overdueTurn);
-      long cost = Math.max(1, next.first().kind.cost());
-      next.overdueTurn = turn + (isSmall(next, lines, now) ? cost / 2 : cost);
-      credit -= cost;
-      to.accept(next.removeFirst());
+      boolean isSmall = isSmall(next, lines, now);
+      long taken = 0;
+      do {
+        taken += Math.max(1, next.first().kind.cost());
+        to.accept(next.removeFirst());
+      } while (taken < QUANTUM && next.size() > 0 && window.hasOverdueRoom(callers, 0));
+      next.overdueTurn = turn + (isSmall ? taken / 2 : taken);
+      credit -= taken;
       if (next.size() == 0) {
         lines.remove(next);
       }
     }
     ageWhenFull = window.hasOverdueRoom(callers, 0) ? Long.MAX_VALUE : ageWhenFull;
+  }
+
+  /** The work that waits in other shards. A flood that is spread over many looks light on each. */
+  private long otherShards() {
+    return Math.max(0, hostBacklog.get() / threads - reported);
+  }
+
+  void reportBacklog(long work) {
+    hostBacklog.addAndGet(work - reported);
+    reported = work;
   }
 
   /** Random arrivals can exceed the capacity for some seconds, so a quarter more is tolerated. */
@@ -148,7 +180,7 @@ final class OverdueCommands {
 
   /** The pools, bursts and imports that are overdue. */
   List<Line> late(Collection<Line> busy, long now) {
-    long work = demandOf(busy, line -> true, now);
+    long work = demandOf(busy, line -> true, now) + otherShards();
     List<Line> late = new ArrayList<>();
     for (Line line : busy) {
       // The end of a burst is not late merely because the rest has run.

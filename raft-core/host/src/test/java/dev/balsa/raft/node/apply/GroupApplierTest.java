@@ -55,7 +55,7 @@ class GroupApplierTest {
           loop,
           state,
           new ApplyReporter(context, loop, state, index -> {}),
-          new CommandAdmission(context.clock, context.options, context.commandNanos, () -> {}),
+          new CommandAdmission(context.clock, context.options, context.load, () -> {}),
           new IdleDriver(),
           () -> 0,
           () -> {});
