@@ -82,7 +82,7 @@ public final class GroupCaptures {
       String why = MAX_OPEN + " backups of this replica are open; wait for one, or close its image";
       capture.result.completeExceptionally(refusal(Refusal.Reason.OVERLOADED, why));
     } else if (group.health().terminated().isDone()) {
-      refuseAll();
+      refuseAllAtEnd();
     } else if (durable != null) {
       CheckpointFiles.make(durable, files -> group.post(() -> capture.use(files)), capture::fail);
     } else {
@@ -116,7 +116,7 @@ public final class GroupCaptures {
     if (!watchesEnd) {
       watchesEnd = true;
       // A group that stops drops its tasks without an answer.
-      var unused = group.health().terminated().whenComplete((none, cause) -> refuseAll());
+      refuseAllAtEnd();
     }
     return open.size() < MAX_OPEN && open.add(capture);
   }
@@ -125,12 +125,17 @@ public final class GroupCaptures {
     return open.remove(capture);
   }
 
-  private void refuseAll() {
+  private void refuseAllAtEnd() {
+    var unused = group.health().terminated().whenComplete((none, cause) -> refuseAll(cause));
+  }
+
+  private void refuseAll(@Nullable Throwable cause) {
     List<Capture> all;
     synchronized (this) {
       all = List.copyOf(open);
     }
-    all.forEach(capture -> capture.end(refusal(Refusal.Reason.STOPPED, "")));
+    String detail = cause == null ? "" : cause.toString();
+    all.forEach(capture -> capture.end(refusal(Refusal.Reason.STOPPED, detail)));
   }
 
   /** True before the group's checkpoints are deleted, and before the log is closed. */
@@ -174,9 +179,9 @@ public final class GroupCaptures {
     final CompletableFuture<GroupImage> result = new HostFuture<>(context.threads::isNeededToStop);
 
     void fail(Throwable cause) {
-      // A stop deletes the files under the capture, and the caller must not suspect its disk.
+      // A stop deletes the files under the capture. The detail still shows a real disk error.
       boolean isDueToStop = cause instanceof IOException && isStopping();
-      Throwable reported = isDueToStop ? refusal(Refusal.Reason.STOPPED, "") : cause;
+      Throwable reported = isDueToStop ? refusal(Refusal.Reason.STOPPED, cause.toString()) : cause;
       group.applies().add(Task.of(() -> end(reported)));
     }
 
