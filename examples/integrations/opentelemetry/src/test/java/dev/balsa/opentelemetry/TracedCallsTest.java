@@ -280,6 +280,23 @@ class TracedCallsTest {
   }
 
   @Test
+  void aWatchAcceptsTheNextCallFromTheCallbackOfATimeout() throws Exception {
+    try (var client = connect(start(1), 0);
+        var watch = client.watch(new Sum())) {
+      assertThat(watch.next().get()).isEqualTo(0);
+      CompletableFuture<Long> first = watch.next();
+      // Added before the timeout starts, so that the timeout runs the callback.
+      CompletableFuture<Long> second = first.exceptionallyCompose(timeout -> watch.next());
+      var unused = first.orTimeout(1, TimeUnit.MILLISECONDS);
+      await(first::isCompletedExceptionally);
+
+      client.execute(new Add(1)).get();
+
+      assertThat(second.get()).isEqualTo(1);
+    }
+  }
+
+  @Test
   void onAMemberOnlyAFailedCallIsAnError() throws Exception {
     BalsaTracing tracing = start(1);
     var group = servers.get(0).group();

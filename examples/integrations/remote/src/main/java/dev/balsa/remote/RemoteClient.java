@@ -34,6 +34,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -311,6 +312,10 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
     return traces == null ? call : traces.carryContext(call);
   }
 
+  private Executor captureContext() {
+    return traces == null ? Runnable::run : traces.captureContext();
+  }
+
   /** Watches a query of the only group. */
   public Watch<A> watch(Q query) {
     return watch(0, query);
@@ -350,7 +355,7 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
             throw new RemoteRefusedException("QUERY_FAILED", "the request does not encode: " + e);
           };
     }
-    return new Watch<>(hosts.loop, watches, request, decoder, this::carryContext);
+    return new Watch<>(hosts.loop, watches, request, decoder, this::captureContext);
   }
 
   private A answerOf(Response response) {
@@ -592,7 +597,11 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
           PemCredentials.trust(authorities)::current);
     }
 
-    /** Uses mutual TLS. A server's certificate must name the host of its address. */
+    /**
+     * Uses mutual TLS. A server's certificate must name the host of its address. A host name with
+     * an underscore needs a trust manager that supports the two-argument {@code
+     * checkServerTrusted}.
+     */
     public Builder tls(KeyManager keys, TrustManager servers) {
       Objects.requireNonNull(keys, "keys");
       Objects.requireNonNull(servers, "servers");

@@ -2,7 +2,6 @@
 package dev.balsa.remote;
 
 import com.google.protobuf.ByteString;
-import dev.balsa.raft.health.ContextCarrier;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.remote.common.Wire;
 import dev.balsa.remote.proto.Failure;
@@ -47,7 +46,9 @@ public final class Watch<A> implements AutoCloseable {
   private final ClientWatches calls;
   private final Supplier<Request> request;
   private final Function<Response, A> decoder;
-  private final ContextCarrier carrier;
+
+  /** Captures the trace context of the calling thread. */
+  private final Supplier<Executor> contexts;
 
   /** The tag of the last answer that was delivered. Belongs to the loop. */
   private ByteString seenTag = ByteString.EMPTY;
@@ -61,12 +62,12 @@ public final class Watch<A> implements AutoCloseable {
       ClientWatches calls,
       Supplier<Request> request,
       Function<Response, A> decoder,
-      ContextCarrier carrier) {
+      Supplier<Executor> contexts) {
     this.loop = loop;
     this.calls = calls;
     this.request = request;
     this.decoder = decoder;
-    this.carrier = carrier;
+    this.contexts = contexts;
   }
 
   /**
@@ -77,8 +78,9 @@ public final class Watch<A> implements AutoCloseable {
    */
   public CompletableFuture<A> next() {
     CompletableFuture<A> future = begin();
-    post(future, () -> poll(future, seenTag, answer -> true));
-    return carrier.carryContext(future);
+    Executor context = contexts.get();
+    post(future, () -> poll(future, context, seenTag, answer -> true));
+    return future;
   }
 
   /**
@@ -90,8 +92,9 @@ public final class Watch<A> implements AutoCloseable {
   public CompletableFuture<A> until(Predicate<? super A> condition) {
     Objects.requireNonNull(condition, "condition");
     CompletableFuture<A> future = begin();
-    post(future, () -> poll(future, ByteString.EMPTY, condition));
-    return carrier.carryContext(future);
+    Executor context = contexts.get();
+    post(future, () -> poll(future, context, ByteString.EMPTY, condition));
+    return future;
   }
 
   /**
@@ -176,12 +179,16 @@ public final class Watch<A> implements AutoCloseable {
 
   /** Completes the future with a changed answer, or with the current one. Called on the loop. */
   void fetch(CompletableFuture<A> future, boolean awaitsChange) {
-    poll(future, awaitsChange ? seenTag : ByteString.EMPTY, answer -> true);
+    poll(future, Runnable::run, awaitsChange ? seenTag : ByteString.EMPTY, answer -> true);
   }
 
   /** Completes the future with the first answer after that tag which meets the condition. */
-  private void poll(CompletableFuture<A> future, ByteString tag, Predicate<? super A> condition) {
-    Poll poll = new Poll(future, condition);
+  private void poll(
+      CompletableFuture<A> future,
+      Executor context,
+      ByteString tag,
+      Predicate<? super A> condition) {
+    Poll poll = new Poll(future, context, condition);
     var unused = future.whenComplete((answer, failure) -> Wire.post(loop, poll::cancel));
     poll.ask(tag);
   }
@@ -194,11 +201,13 @@ public final class Watch<A> implements AutoCloseable {
   /** Waits for one answer. It belongs to the loop. */
   private final class Poll {
     private final CompletableFuture<A> future;
+    private final Executor context;
     private final Predicate<? super A> condition;
     private @Nullable PendingCall call;
 
-    Poll(CompletableFuture<A> future, Predicate<? super A> condition) {
+    Poll(CompletableFuture<A> future, Executor context, Predicate<? super A> condition) {
       this.future = future;
+      this.context = context;
       this.condition = condition;
     }
 
@@ -210,7 +219,7 @@ public final class Watch<A> implements AutoCloseable {
       try {
         next = request.get().toBuilder();
       } catch (RemoteRefusedException e) {
-        future.completeExceptionally(e);
+        fail(e);
         return;
       }
       call = new PendingCall(next.setWatch(next.getWatch().toBuilder().setSeenTag(tag)));
@@ -220,20 +229,30 @@ public final class Watch<A> implements AutoCloseable {
 
     private void onResponse(Response response) {
       if (response.hasFailure()) {
-        future.completeExceptionally(refusal(response.getFailure()));
+        fail(refusal(response.getFailure()));
         return;
       }
       try {
         A answer = decode(response);
         if (!condition.test(answer)) {
           ask(response.getTag());
-        } else if (future.complete(answer)) {
-          // Only then, or an answer that met a cancelled future would be lost.
-          seenTag = response.getTag();
+        } else {
+          context.execute(() -> deliver(answer, response.getTag()));
         }
       } catch (RuntimeException | Error e) {
-        future.completeExceptionally(e);
+        fail(e);
       }
+    }
+
+    private void deliver(A answer, ByteString tag) {
+      if (future.complete(answer)) {
+        // Only then, or an answer that met a cancelled future would be lost.
+        seenTag = tag;
+      }
+    }
+
+    private void fail(Throwable cause) {
+      context.execute(() -> future.completeExceptionally(cause));
     }
 
     private A decode(Response response) {

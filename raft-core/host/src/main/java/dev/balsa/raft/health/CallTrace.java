@@ -109,6 +109,21 @@ public final class CallTrace {
       return carried;
     }
 
+    /**
+     * Returns an executor that runs a task at once, in the context that is current now. It serves a
+     * call whose state depends on the caller's own future, which {@link #carryContext} replaces. If
+     * the tracer throws, a task may run twice.
+     */
+    public Executor captureContext() {
+      try {
+        Executor context = tracer.captureContext();
+        return completion -> runIn(context, completion);
+      } catch (RuntimeException | LinkageError e) {
+        onThrown(e);
+        return Runnable::run;
+      }
+    }
+
     private boolean runIn(Executor context, Runnable completion) {
       try {
         context.execute(completion);
