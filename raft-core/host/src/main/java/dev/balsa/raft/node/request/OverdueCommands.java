@@ -129,9 +129,12 @@ final class OverdueCommands {
     ageWhenFull = window.hasOverdueRoom(callers, 0) ? Long.MAX_VALUE : ageWhenFull;
   }
 
-  /** The work that waits in other shards. A flood that is spread over many looks light on each. */
+  /**
+   * The work that waits in other shards, because a flood that is spread over many looks light on
+   * each. Up to twice this shard's own is left out: that may be a pool, which must give way.
+   */
   private long otherShards() {
-    return Math.max(0, hostBacklog.get() / threads - reported);
+    return Math.max(0, hostBacklog.get() / threads - 3 * reported);
   }
 
   void reportBacklog(long work) {
