@@ -174,6 +174,29 @@ class HeldUpWindowTest {
   }
 
   @Test
+  void aFloodThatIsSpreadOverShardsStaysInItsLines() {
+    MixCaller flood = new MixCaller(cluster, Kind.FLOOD, "", 1);
+    while (cluster.shardCount() < 12) {
+      cluster.addShard();
+    }
+    for (int shard = 0; shard < 12; shard++) {
+      var connection = flood.new Connection(shard, Way.PLAIN, false);
+      flood.steady(40.0 / 12, false, 0, () -> 50, each -> connection.send(cluster.leader, each));
+    }
+    run(15_000, flood::step);
+    Caller light = new Caller(slow, cluster.leader);
+    for (int second = 0; second < 10; second++) {
+      light.propose(0);
+      run(1000, flood::step);
+    }
+    run(5000, flood::step);
+    assertThat(light.served()).isEqualTo(10);
+    // One command of each shard takes 600 ms, and each has two in the log.
+    assertThat(light.outcomes.stream().mapToLong(Caller.Outcome::millis).max().orElseThrow())
+        .isLessThan(2500);
+  }
+
+  @Test
   void anIdleMemberRefusesNoDeadlineThatItCanMeet() {
     MixCaller caller = new MixCaller(cluster, Kind.OTHER, "", 1);
     caller.deadline = 350;

@@ -67,7 +67,7 @@ final class LogWindow {
 
   LogWindow(ApplyTime time, long requestTimeout) {
     this.time = time;
-    this.maxWidenedRound = requestTimeout / 2;
+    this.maxWidenedRound = requestTimeout / 10 * 7;
   }
 
   void setVoters(int count) {
@@ -135,8 +135,8 @@ final class LogWindow {
     // The fair lane exceeds its quarter by up to one command.
     long fairLane = quarter() + fair / Math.max(1, fairCommands);
     long others = Math.min(fairLane + cheap, Math.max(callers > 1 ? quarter() : 0, awaitedCharge));
-    return overdue
-        < time.overdueLimit(others) + (time.lastRound() < maxWidenedRound ? widening : 0);
+    boolean mayWiden = overdue * time.stretch() < maxWidenedRound;
+    return overdue < time.overdueLimit(others) + (mayWiden ? widening : 0);
   }
 
   /** Called at each tick while commands wait. {@code hasLate}: a pool or burst is overdue. */

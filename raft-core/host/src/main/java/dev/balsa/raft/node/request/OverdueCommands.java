@@ -35,6 +35,9 @@ final class OverdueCommands {
    */
   private static final long MAX_YIELDED = TimeUnit.SECONDS.toNanos(2);
 
+  /** Arrival order serves every call within this time, unless it is overloaded. */
+  private static final long MAX_LATE = TimeUnit.SECONDS.toNanos(10);
+
   /** Choosing a line scans all of them, so one choice takes this much work, and a tick has few. */
   private static final long QUANTUM = TimeUnit.MILLISECONDS.toNanos(2);
 
@@ -57,7 +60,7 @@ final class OverdueCommands {
 
   private long takenAt;
 
-  /** The shortest wait of the oldest overdue command since the lane has been full. */
+  /** The shortest wait of the oldest overdue command since the lane has been full, or less. */
   private long ageWhenFull = Long.MAX_VALUE;
 
   OverdueCommands(
@@ -77,10 +80,14 @@ final class OverdueCommands {
   void takeSteady(Collection<Line> busy, List<Line> late, long now, Consumer<Proposal<?>> to) {
     List<Line> lines = new ArrayList<>(busy);
     lines.removeIf(line -> !line.growth.isGrowing(now));
-    for (Line line : late) {
-      // Half of the fair lane may be too little to meet a deadline that arrival order would meet.
-      if (!line.growth.isGrowing(now)
-          && line.age(now) > line.first().origin.source().timeoutNanos() / 2) {
+    for (Line line : busy) {
+      // Half of the fair lane may be too little, also for a deadline that arrival order would meet.
+      long patience = line.first().origin.source().timeoutNanos() / 2;
+      boolean isUrgent =
+          line.size() == 1
+              ? line.age(now) > Math.min(MAX_LATE, patience)
+              : line.age(now) > patience && late.contains(line);
+      if (isUrgent && !line.growth.isGrowing(now)) {
         lines.add(line);
       }
     }
@@ -89,9 +96,12 @@ final class OverdueCommands {
     long shards = otherShards();
     long others = demandOf(busy, line -> !line.growth.isGrowing(now) && !line.isPatient, now);
     long yielded = Math.min(MAX_YIELDED, others) + shards;
-    // A backlog enters no faster than the machine works, or a light caller would wait for all of
-    // it.
+    // A backlog enters no faster than the machine works, or light callers would wait for it all.
     credit = Math.min(maxCredit, Math.min(credit, 0) + now - takenAt);
+    if (ageWhenFull != Long.MAX_VALUE && ageWhenFull > GRACE) {
+      // Otherwise the widened lane would only keep a long wait from growing.
+      ageWhenFull -= Math.min(now - takenAt, maxCredit) / 4;
+    }
     takenAt = now;
     for (int choices = 0; choices < MAX_CHOICES && !lines.isEmpty() && credit > 0; choices++) {
       long all = yielded + demandOf(lines, line -> true, now);
@@ -174,7 +184,9 @@ final class OverdueCommands {
   private static Line nextInTurn(List<Line> lines, Line oldest, long now) {
     Line next = oldest;
     for (Line line : lines) {
-      if (line.growth.hasJustGrown(now) && line.overdueTurn < next.overdueTurn) {
+      // A line that is here without growing is about to miss its deadline, or has waited long.
+      boolean isUrgent = line.growth.hasJustGrown(now) || !line.growth.isGrowing(now);
+      if (isUrgent && line.overdueTurn < next.overdueTurn) {
         next = line;
       }
     }
