@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MixSearchTest {
   /** In each, the release 9a140618 lets a front end's calls fail. */
   @ParameterizedTest
-  @ValueSource(longs = {2, 6})
+  @ValueSource(longs = {6, 43})
   void aFrontEndIsServedBesideCallersThatAwaitTheirResults(long seed) {
     MixVerdict verdict = MixSearch.judge(seed);
     assertThat(verdict.isVacuous).isFalse();
