@@ -128,6 +128,32 @@ class HeldUpWindowTest {
     assertThat(resumedAt - silentAt).as("an election takes 1 to 2 s").isLessThan(2200);
   }
 
+  /** Unlike a steady caller, this one is not overdue. */
+  @Test
+  void aNewLeaderGetsALoneCommandAtOnce() {
+    Caller caller = new Caller(slow, follower);
+    millisUntil(List.of(caller.propose(50)));
+    cluster.silenceLeader();
+    IntStream.range(0, 5).forEach(i -> caller.propose(50));
+    run(2200, () -> {});
+    assertThat(millisUntil(List.of(new Caller(slow, follower).propose(50)))).isLessThan(300);
+  }
+
+  @Test
+  void withoutALeaderCommandsStayWhereTheyCanBeWithdrawn() {
+    Caller caller = new Caller(slow, follower);
+    millisUntil(List.of(caller.propose(50)));
+    slow.group.isolate(follower);
+    run(2500, () -> {});
+    run(3000, halfOfTheMachine(caller));
+    caller.isGone = true;
+    run(200, () -> {});
+    slow.group.network.healAll();
+    run(5000, () -> {});
+    assertThat(caller.open).isZero();
+    assertThat(slow.machine(follower).total()).as("the first, and one window").isLessThan(8);
+  }
+
   @Test
   void aFollowerThatLagsByTwoSecondsServesASteadyCaller() {
     Caller caller = new Caller(slow, follower);
