@@ -4,7 +4,6 @@ package dev.balsa.raft.load;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Decides how long a new request may have to wait in a queue. A long queue is no overload, because
@@ -39,15 +38,10 @@ public final class Overload {
   /** Longer than the pause between two retries, and the wait of the retry in its line. */
   private static final long QUIET = TimeUnit.MILLISECONDS.toNanos(2500);
 
-  /** An overload that is back this soon after its last refusal had only paused. */
-  private static final long RESUMED = TimeUnit.SECONDS.toNanos(10);
-
   private static final long MIN_TIMEOUT = TimeUnit.SECONDS.toNanos(5);
 
-  /** A queue has grown if it is longer by this fraction, or by this much waiting time. */
+  /** A queue has grown if it is longer by this fraction. */
   private static final double GROWTH = 0.05;
-
-  private static final double GROWTH_NANOS = 0.5e9;
 
   /** What each half of a probe adds at about 1.7 times the capacity. */
   private static final double FAST_GROWTH = 0.18;
@@ -63,9 +57,6 @@ public final class Overload {
   private boolean isOverloaded;
   private long overloadedSince;
   private long nextProbe;
-
-  /** The last refusal of an overload that has ended for lack of them; null if there was none. */
-  private @Nullable Long lastSeen;
 
   /** When a request was last refused, or held back by its caller. */
   private long pressedAt;
@@ -158,7 +149,6 @@ public final class Overload {
     growingProbes = length > 0 ? growingProbes : 0;
     if (isShortened() && now - pressedAt > QUIET && wait <= maxWait(now) / 2) {
       isOverloaded = false;
-      lastSeen = pressedAt;
     }
     if (!isProbing && (isOverloaded ? now - nextProbe >= 0 : wait > longWait)) {
       isProbing = true;
@@ -182,8 +172,7 @@ public final class Overload {
   }
 
   private boolean isOutrun(long length, long wait, boolean isSteep, boolean isWidespread) {
-    double growth = Math.min(GROWTH, GROWTH_NANOS / Math.max(1, wait));
-    boolean hasGrown = length + lateRefusals > (1 + growth) * peakLength + 1;
+    boolean hasGrown = length + lateRefusals > (1 + GROWTH) * peakLength + 1;
     if (isOverloaded) {
       return hasHiddenGrowth || (hasGrown && wait > sustainedWait);
     }
@@ -198,7 +187,7 @@ public final class Overload {
 
   private boolean endProbe(boolean isOutrun, long now) {
     nextProbe = now + (isOverloaded ? BETWEEN_PROBES : FIRST_PROBE);
-    if (isOutrun && !isOverloaded && (lastSeen == null || now - lastSeen > RESUMED)) {
+    if (isOutrun && !isOverloaded) {
       overloadedSince = now;
     }
     isOverloaded = isOutrun;

@@ -29,7 +29,7 @@ final class ApplyTime {
   /** Up to this stretch, a member counts as the only sender. */
   private static final double ALONE = 1.1;
 
-  private static final double MAIN_SENDER = 1.4;
+  private static final double MAIN_SENDER = 1.7;
 
   /** A member that has sent little lately would otherwise predict any wait for its next burst. */
   private static final double MAX_STRETCH = 6;
@@ -119,8 +119,8 @@ final class ApplyTime {
 
   private long competingWork(long otherWork) {
     // The rivals count only with their fair lanes. If a flood is spread over all members, each
-    // finds
-    // its own part overdue, and they would otherwise outbid each other until all is in the log.
+    // finds its own part overdue, and they would otherwise outbid each other until all is in the
+    // log.
     long rivals = lastRivals + Math.min(lastPaused, SHORT_PAUSE);
     long fairLanes = Math.max(LogWindow.WORK * 2 / 3, 2 * lastLongest);
     // Each member takes only its share of the limit, so that the whole log keeps within it.

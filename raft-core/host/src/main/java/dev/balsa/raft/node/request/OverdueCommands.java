@@ -38,12 +38,22 @@ final class OverdueCommands {
   /** Arrival order serves every call within this time, unless it is overloaded. */
   private static final long MAX_LATE = TimeUnit.SECONDS.toNanos(10);
 
+  /** From this wait on, a large caller gets three times its further wait as room in the log. */
+  private static final long WIDEN_AFTER = TimeUnit.SECONDS.toNanos(2);
+
+  /** From this wait on, equal shares have failed, and a line gets its place in arrival order. */
+  private static final long STARVED = TimeUnit.SECONDS.toNanos(3);
+
+  /** Callers that ask for less than this multiple of what they get are no flood. */
+  private static final double MILD = 1.4;
+
   /** Choosing a line scans all of them, so one choice takes this much work, and a tick has few. */
   private static final long QUANTUM = TimeUnit.MILLISECONDS.toNanos(2);
 
   private static final int MAX_CHOICES = 200;
 
   private final LogWindow window;
+  private final ApplyTime time;
   private final Overload overload;
   private final AtomicLong hostBacklog;
   private final int threads;
@@ -60,16 +70,14 @@ final class OverdueCommands {
 
   private long takenAt;
 
-  /** The shortest wait of the oldest overdue command since the lane has been full, or less. */
-  private long ageWhenFull = Long.MAX_VALUE;
-
   OverdueCommands(
-      LogWindow window, Overload overload, AtomicLong hostBacklog, NodeOptions options, long now) {
+      LogWindow window, ApplyTime time, Overload overload, AtomicLong hostBacklog, NodeOptions options, long now) {
     this.hostBacklog = hostBacklog;
     this.threads = options.applyThreads();
     this.maxCredit = 2 * options.tick().toNanos();
     this.takenAt = now;
     this.window = window;
+    this.time = time;
     this.overload = overload;
   }
 
@@ -86,7 +94,8 @@ final class OverdueCommands {
       boolean isUrgent =
           line.size() == 1
               ? line.age(now) > Math.min(MAX_LATE, patience)
-              : line.age(now) > patience && late.contains(line);
+              : line.age(now) > (line.isPool(now) ? Math.min(STARVED, patience) : patience)
+                  && late.contains(line);
       if (isUrgent && !line.growth.isGrowing(now)) {
         lines.add(line);
       }
@@ -98,10 +107,6 @@ final class OverdueCommands {
     long yielded = Math.min(MAX_YIELDED, others) + shards;
     // A backlog enters no faster than the machine works, or light callers would wait for it all.
     credit = Math.min(maxCredit, Math.min(credit, 0) + now - takenAt);
-    if (ageWhenFull != Long.MAX_VALUE && ageWhenFull > GRACE) {
-      // Otherwise the widened lane would only keep a long wait from growing.
-      ageWhenFull -= Math.min(now - takenAt, maxCredit) / 4;
-    }
     takenAt = now;
     for (int choices = 0; choices < MAX_CHOICES && !lines.isEmpty() && credit > 0; choices++) {
       long all = yielded + demandOf(lines, line -> true, now);
@@ -113,16 +118,10 @@ final class OverdueCommands {
                   isDue(line, line.isPatient ? all : ordinary, now)
                       || (line.age(now) > shards && isSmall(line, lines, now)),
               now);
-      if (oldest == null) {
+      if (oldest == null || !window.hasOverdueRoom(callers, widening(oldest, ordinary, now))) {
         break;
       }
-      if (!window.hasOverdueRoom(callers, 0)) {
-        ageWhenFull = Math.min(ageWhenFull, oldest.age(now));
-        if (!window.hasOverdueRoom(callers, widening(oldest, ordinary, now))) {
-          return;
-        }
-      }
-      Line next = nextInTurn(lines, oldest, now);
+      Line next = isStarved(oldest, all - yielded, now) ? oldest : nextInTurn(lines, oldest, now);
       turn = Math.max(turn, next.overdueTurn);
       boolean isSmall = isSmall(next, lines, now);
       long taken = 0;
@@ -136,7 +135,6 @@ final class OverdueCommands {
         lines.remove(next);
       }
     }
-    ageWhenFull = window.hasOverdueRoom(callers, 0) ? Long.MAX_VALUE : ageWhenFull;
   }
 
   /**
@@ -174,7 +172,16 @@ final class OverdueCommands {
   private long widening(Line line, long work, long now) {
     long age = line.age(now);
     boolean isNeeded = !overload.isOverloaded() && work <= age && line.work() > age / 5 * 2;
-    return isNeeded ? Math.max(0, 3 * (age - ageWhenFull) - GRACE) : 0;
+    return isNeeded ? Math.max(0, 3 * (age - WIDEN_AFTER)) : 0;
+  }
+
+  /**
+   * Whether the line waits long although the {@code demand} of all growing lines is no flood.
+   * Workers that change members look like such a line, and must not get an equal share beside it.
+   */
+  private boolean isStarved(Line line, long demand, long now) {
+    long age = line.age(now);
+    return !overload.isOverloaded() && age > STARVED && demand * time.stretch() < MILD * age;
   }
 
   /**
