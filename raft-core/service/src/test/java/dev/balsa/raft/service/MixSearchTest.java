@@ -29,6 +29,16 @@ class MixSearchTest {
     assertThat(verdict.delays).as("%s", verdict).isEmpty();
   }
 
+  /** In each, workers rotate over the members, and look like a front end there. */
+  @ParameterizedTest
+  @ValueSource(longs = {293, 358})
+  @Tag("slow")
+  void aFrontEndIsServedBesideWorkersThatChangeMembers(long seed) {
+    MixVerdict verdict = MixSearch.judge(seed);
+    assertThat(verdict.isVacuous).isFalse();
+    assertThat(verdict.faults).as("%s", verdict).isEmpty();
+  }
+
   @Test
   @Tag("slow")
   void twentyMixes() {
