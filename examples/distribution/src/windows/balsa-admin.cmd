@@ -8,5 +8,6 @@ if "%~1"=="--version" (
   echo balsa-admin %BALSA_VERSION%
   exit /b 0
 )
-"%BALSA_JAVA%" -XX:TieredStopAtLevel=1 --enable-native-access=ALL-UNNAMED -Dorg.slf4j.simpleLogger.defaultLogLevel=off %BALSA_JAVA_OPTS% -cp "%BALSA_ROOT%\lib\*" dev.balsa.admin.AdminTool %*
+rem The optimizing compiler must compile the cipher early, or a backup over TLS is many times slower.
+"%BALSA_JAVA%" -XX:CompileThresholdScaling=5 -XX:CompileCommand=quiet "-XX:CompileCommand=CompileThresholdScaling,com.sun.crypto.provider.*::*,0.02" --enable-native-access=ALL-UNNAMED -Dorg.slf4j.simpleLogger.defaultLogLevel=off %BALSA_JAVA_OPTS% -cp "%BALSA_ROOT%\lib\*" dev.balsa.admin.AdminTool %*
 exit /b %errorlevel%

@@ -67,6 +67,13 @@ class JvmOptionsTest {
     assertThat(run("JAVA_TOOL_OPTIONS=-XX:+UseParallelGC", script, verb)).doesNotContain(option);
   }
 
+  @Test
+  void adminToolKeepsTheOptimizingCompiler() throws IOException {
+    assertThat(run("BALSA_JAVA_OPTS=", "examples/integrations/admin/bin/balsa-admin", "backup"))
+        .doesNotContain(QUICK)
+        .anyMatch(word -> word.contains("CompileThresholdScaling,com.sun.crypto.provider."));
+  }
+
   @ParameterizedTest
   @CsvSource({
     "BALSA_JAVA_OPTS=-XX:+UseSerialGC, -XX:+UseG1GC",
