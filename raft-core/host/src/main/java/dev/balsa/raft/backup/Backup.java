@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A backup file that has been verified, ready to be restored. It holds no file open: each use reads
- * and verifies the file again. It may be compressed with gzip. Only one that was read from a pipe
- * or stream has to be closed.
+ * the file again, and checks that it has not changed. It may be compressed with gzip. Only one that
+ * was read from a pipe or stream has to be closed.
  *
  * <p><b>Threads.</b> Any. The methods block, and need little memory whatever the size.
  */
@@ -28,6 +28,7 @@ public final class Backup implements AutoCloseable {
   private final Path file;
   private final @Nullable TemporaryDirectory copy;
   private final byte[] catalog;
+  private final byte[] firstPass;
   private final BackupInfo info;
   private final Consumer<BackupProgress> listener;
 
@@ -45,7 +46,9 @@ public final class Backup implements AutoCloseable {
       Consumer<BackupProgress> listener)
       throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    this.info = verify(in, listener, bytes);
+    FileChecksum checksum = new FileChecksum();
+    this.info = verify(new BackupReader(in, checksum), listener, bytes);
+    this.firstPass = checksum.recorded();
     this.catalog = bytes.toByteArray();
     this.copy = copy;
     this.file = file;
@@ -59,12 +62,12 @@ public final class Backup implements AutoCloseable {
    */
   public static BackupInfo verify(InputStream in, Consumer<BackupProgress> listener)
       throws IOException {
-    return verify(in, listener, OutputStream.nullOutputStream());
+    return verify(new BackupReader(in), listener, OutputStream.nullOutputStream());
   }
 
   private static BackupInfo verify(
-      InputStream in, Consumer<BackupProgress> listener, OutputStream catalog) throws IOException {
-    BackupReader reader = new BackupReader(in);
+      BackupReader reader, Consumer<BackupProgress> listener, OutputStream catalog)
+      throws IOException {
     reader.layout.listener = listener;
     BackupInfo info =
         reader.read(
@@ -180,7 +183,7 @@ public final class Backup implements AutoCloseable {
    */
   public void read(Visitor visitor) throws IOException {
     try (InputStream in = Files.newInputStream(file)) {
-      BackupReader reader = new BackupReader(in);
+      BackupReader reader = new BackupReader(in, new FileChecksum(firstPass));
       reader.layout.listener = listener;
       if (!reader.read(visitor).id().equals(info.id())) {
         throw BackupException.corrupt(file + " has changed since it was verified");

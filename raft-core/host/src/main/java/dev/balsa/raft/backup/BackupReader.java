@@ -5,9 +5,9 @@ import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
 import java.util.Arrays;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a backup once from its start to its end, and checks every byte. Nothing that it has passed
@@ -24,8 +24,14 @@ final class BackupReader {
   private final Gzip source;
   private final InputStream in;
   private final byte[] buffer = new byte[Layout.BUFFER_BYTES];
+  private final FileChecksum checksum;
 
   BackupReader(InputStream in) {
+    this(in, new FileChecksum());
+  }
+
+  BackupReader(InputStream in, FileChecksum checksum) {
+    this.checksum = checksum;
     this.source = new Gzip(in);
     this.in = new BufferedInputStream(source);
   }
@@ -145,11 +151,11 @@ final class BackupReader {
   }
 
   /** The bytes of one file, hashed as they are read. */
-  private final class Contents extends InputStream {
+  final class Contents extends InputStream {
     private final Tar.Header header;
     private final boolean isState;
-    private final MessageDigest digest = Layout.sha256();
     private long left;
+    private byte @Nullable [] sha256;
 
     Contents(Tar.Header header, boolean isState) {
       this.header = header;
@@ -172,7 +178,7 @@ final class BackupReader {
       if (count < 0) {
         throw Tar.truncated();
       }
-      digest.update(bytes, offset, count);
+      checksum.update(bytes, offset, count);
       left -= count;
       if (isState) {
         layout.onBytes(count);
@@ -180,12 +186,26 @@ final class BackupReader {
       return count;
     }
 
-    void finish() throws IOException {
+    /** Whether the next {@code size} bytes are the whole file. */
+    boolean isWhole(long size) {
+      return left == size && header.size() == size;
+    }
+
+    /** Reads the rest of the file, and returns its SHA-256. */
+    byte[] sha256() throws IOException {
       while (left > 0) {
         var unused = read(buffer, 0, buffer.length);
       }
+      if (sha256 == null) {
+        sha256 = checksum.finish(header.name());
+      }
+      return sha256;
+    }
+
+    private void finish() throws IOException {
+      byte[] hash = sha256();
       Tar.skipPadding(in, header.size());
-      layout.addChecksum(header.name(), digest);
+      layout.addChecksum(header.name(), hash);
     }
   }
 }

@@ -191,9 +191,7 @@ public final class BackupWriter implements Closeable {
   private void writeText(String path, String text) throws IOException {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
     writeEntry(path, bytes);
-    MessageDigest digest = Layout.sha256();
-    digest.update(bytes);
-    layout.addChecksum(path, digest);
+    layout.addChecksum(path, Layout.sha256().digest(bytes));
   }
 
   private void writeEntry(String path, byte[] bytes) throws IOException {
@@ -206,18 +204,23 @@ public final class BackupWriter implements Closeable {
     layout.beginFile(name, size);
     String path = Layout.prefixOf(layout.current()) + name;
     Tar.writeHeader(out, path, size, layout.current().takenAt());
+    // The reader of another backup hashes the same bytes in the same buffer.
+    BackupReader.Contents hashed =
+        data instanceof BackupReader.Contents contents && contents.isWhole(size) ? contents : null;
     MessageDigest digest = Layout.sha256();
     for (long left = size; left > 0; ) {
       int count = data.readNBytes(buffer, 0, (int) Math.min(buffer.length, left));
       if (count == 0) {
         throw new EOFException(path + " ends " + left + " bytes early; repeat the backup");
       }
-      digest.update(buffer, 0, count);
+      if (hashed == null) {
+        digest.update(buffer, 0, count);
+      }
       out.write(buffer, 0, count);
       left -= count;
       layout.onBytes(count);
     }
     out.write(new byte[Tar.padding(size)]);
-    layout.addChecksum(path, digest);
+    layout.addChecksum(path, hashed == null ? digest.digest() : hashed.sha256());
   }
 }

@@ -145,10 +145,9 @@ final class Layout {
     }
   }
 
-  void addChecksum(String path, MessageDigest digest) throws BackupException {
+  void addChecksum(String path, byte[] sha256) throws BackupException {
     byte[] line =
-        (HexFormat.of().formatHex(digest.digest()) + "  " + path + "\n")
-            .getBytes(StandardCharsets.UTF_8);
+        (HexFormat.of().formatHex(sha256) + "  " + path + "\n").getBytes(StandardCharsets.UTF_8);
     if (line.length > MAX_CHECKSUM_BYTES - checksums.size()) {
       throw new BackupException(
           BackupException.Reason.UNSUITABLE,

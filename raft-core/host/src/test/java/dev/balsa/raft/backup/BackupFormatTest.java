@@ -210,6 +210,40 @@ class BackupFormatTest {
   }
 
   @Test
+  void corruptionAfterTheFirstPassIsNeitherRestoredNorExtracted() throws IOException {
+    Path file = write("backup.tar", database(1, Map.of("a", "rows")));
+    Backup opened = Backup.open(file);
+    Files.writeString(file, Files.readString(file, ISO_8859_1).replace("rows", "cows"), ISO_8859_1);
+
+    assertThatThrownBy(() -> opened.read(part -> FileSink.NONE))
+        .hasMessageContaining("group-1/data/a has changed since it was verified");
+    ByteArrayOutputStream extracted = new ByteArrayOutputStream();
+    assertThatThrownBy(() -> opened.extract(1, extracted)).isInstanceOf(BackupException.class);
+    assertThat(refusalOf(extracted.toByteArray())).isNotNull();
+  }
+
+  @Test
+  void aPieceOfAnotherBackupsFileGetsItsOwnChecksum() throws IOException {
+    Backup source = Backup.open(write("source.tar", database(1, Map.of("a", "rows"))));
+    GroupImage shortened =
+        new GroupImage() {
+          @Override
+          public BackupPart part() {
+            return BackupFormatTest.part(1, 1, 3, Optional.empty());
+          }
+
+          @Override
+          public void copyTo(FileSink sink) throws IOException {
+            source.read(part -> (name, size, data) -> sink.accept(name, size - 1, data));
+          }
+
+          @Override
+          public void close() {}
+        };
+    assertThat(verify(bytesOf(shortened)).bytes()).isEqualTo(3);
+  }
+
+  @Test
   void aCorruptPartDoesNotGetValidChecksums() throws IOException {
     byte[] corrupt = new String(small(), ISO_8859_1).replace("rows", "cows").getBytes(ISO_8859_1);
     try (BackupWriter writer = BackupWriter.to(OutputStream.nullOutputStream())) {
