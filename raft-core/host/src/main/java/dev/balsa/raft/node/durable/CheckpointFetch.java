@@ -230,12 +230,14 @@ public final class CheckpointFetch {
     private final SnapshotMetadata snapshot;
     private final long senderTerm;
     private final long digest;
+    private final int fileCount;
     private final Staging staging;
 
     Transfer(Manifest manifest, long digest) {
       this.snapshot = manifest.snapshot();
       this.senderTerm = manifest.senderTerm();
       this.digest = digest;
+      this.fileCount = manifest.files().size();
       this.staging =
           new Staging(
               machine.files(),
@@ -259,7 +261,8 @@ public final class CheckpointFetch {
     }
 
     private void findOwnFiles() {
-      if (machine.storedIndex() == 0) {
+      // A database in one file changes with every entry, so this member's would not match.
+      if (machine.storedIndex() == 0 || fileCount == 1) {
         context.snapshotsOf(group.id()).add(Task.of(() -> prepare(null)));
       } else {
         machine.checkpoints().make(this);

@@ -99,6 +99,20 @@ class CheckpointTransferTest {
   }
 
   @Test
+  void followerMakesNoCheckpointToCompareWithASingleFile() throws IOException {
+    cluster.start(FileTally::new).write(2);
+    cluster.tick(2);
+    cluster.follower().compact();
+    Peer behind = cluster.leaveBehind(20);
+    behind.start();
+    cluster.awaitCaughtUp(behind);
+    assertThat(behind.host.metrics().checkpointsMade.value()).isZero();
+    assertThat(behind.machine.calls)
+        .as("it still saves its database")
+        .containsOnlyOnce("checkpoint");
+  }
+
+  @Test
   void transferKeepsToTheRate() throws IOException {
     Peer behind = startSlowTransfer();
     long before = received(behind);
