@@ -4,15 +4,15 @@ package dev.balsa.jdbc;
 import dev.balsa.raft.spi.DataFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.DriverManager;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
@@ -172,25 +172,35 @@ final class SqliteSpace {
    */
   static void scrub(Path file) throws IOException, SQLException {
     try (Sql sql = open(file, "?mode=ro&immutable=1");
-        RandomAccessFile pages = new RandomAccessFile(file.toFile(), "rw");
-        Statement statement = sql.connection().createStatement();
-        ResultSet page =
-            statement.executeQuery(
-                "SELECT pageno, pagetype = 'leaf', ncell FROM dbstat WHERE pagetype IN ('leaf', 'internal')")) {
+        RandomAccessFile pages = new RandomAccessFile(file.toFile(), "rw")) {
       byte[] bytes = new byte[(int) number(sql, "PRAGMA page_size")];
       byte[] zeros = new byte[bytes.length];
-      while (page.next()) {
-        long offset = (page.getLong(1) - 1) * bytes.length;
+      long pageCount = pages.length() / bytes.length;
+      // The trees are walked here, because SQLite's dbstat would read each page a second time.
+      Deque<Long> pending = new ArrayDeque<>(List.of(1L));
+      pending.addAll(sql.query("SELECT rootpage FROM sqlite_master", row -> row.getLong(1)));
+      BitSet seen = new BitSet();
+      while (!pending.isEmpty()) {
+        long number = pending.pop();
+        // A corrupt tree can have cycles and wild pointers. The verification reports them.
+        if (number < 1
+            || number > Math.min(pageCount, Integer.MAX_VALUE)
+            || seen.get((int) number)) {
+          continue;
+        }
+        seen.set((int) number);
+        long offset = (number - 1) * bytes.length;
         pages.seek(offset);
         pages.readFully(bytes);
-        // The page's header, two bytes for each cell, the unused part, and then the cells.
-        int header = offset == 0 ? 100 : 0;
-        int from = header + (page.getBoolean(2) ? 8 : 12) + 2 * page.getInt(3);
-        int firstCell = ByteBuffer.wrap(bytes).getChar(header + 5);
-        int to = Math.min(bytes.length, firstCell == 0 ? 65_536 : firstCell);
-        if (from < to && !Arrays.equals(bytes, from, to, zeros, from, to)) {
-          pages.seek(offset + from);
-          pages.write(zeros, from, to - from);
+        SqlitePage page = new SqlitePage(bytes, number);
+        if (page.isTreePage()) {
+          page.pushChildren(pending);
+          int from = page.unusedStart();
+          int to = page.unusedEnd();
+          if (!Arrays.equals(bytes, from, to, zeros, from, to)) {
+            pages.seek(offset + from);
+            pages.write(zeros, from, to - from);
+          }
         }
       }
     }

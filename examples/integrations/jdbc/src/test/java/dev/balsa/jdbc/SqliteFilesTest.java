@@ -4,9 +4,12 @@ package dev.balsa.jdbc;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.balsa.raft.spi.CorruptDataException;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -19,6 +22,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -90,6 +94,25 @@ class SqliteFilesTest {
     assertThat(Files.size(fileOf("a"))).isGreaterThan(2 << 20);
     replica.write("DELETE FROM notes");
     assertThat(Files.size(fileOf("a"))).isLessThan(100_000);
+  }
+
+  /** Page 2 is the table's root. Offset 8 holds its last child, and offset 3 its count of cells. */
+  @ParameterizedTest
+  @CsvSource({"8, 2", "8, 1000000", "8, -1", "3, -1", "5, -1", "12, -1"})
+  @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void scrubbingLeavesACorruptTreeToTheVerification(int offset, int value) throws Exception {
+    Path file = directory.resolve("corrupt.sqlite");
+    String fill = "INSERT INTO notes VALUES (zeroblob(3000)), (zeroblob(3000)), (zeroblob(3000))";
+    plain(file, NOTES, fill, "CREATE TABLE balsa_state (id)").close();
+    byte[] bytes = Files.readAllBytes(file);
+    ByteBuffer.wrap(bytes).putInt(4096 + offset, value);
+    Files.write(file, bytes);
+
+    SqliteSpace.scrub(file);
+
+    SqlDatabase sqlite = SqlDatabase.sqlite();
+    assertThat(sqlite.faultIn(catchThrowable(() -> sqlite.verify(file))))
+        .isInstanceOf(CorruptDataException.class);
   }
 
   /** Returns the hash of a database that it leaves as an earlier release would. */
