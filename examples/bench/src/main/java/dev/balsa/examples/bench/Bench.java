@@ -17,11 +17,12 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     versionProvider = Bench.Version.class,
     synopsisSubcommandLabel =
-        "day | lasting | overload | core | wal | library | groups | state | check | heap | transfer | watch | cluster | cold-start | memory | links | failover | restart",
+        "day | lasting | overload | core | wal | library | groups | state | copy | check | heap | transfer | watch | cluster | cold-start | memory | links | failover | restart",
     subcommands = {
       CheckCommand.class,
       ClusterCommand.class,
       ColdStartCommand.class,
+      CopyCommand.class,
       CoreCommand.class,
       DayCommand.class,
       ExpiryCommand.class,
@@ -76,7 +77,7 @@ public final class Bench implements Runnable {
   public void run() {
     throw new ParameterException(
         spec.commandLine(),
-        "say what to measure: day, lasting, overload, core, wal, library, groups, state, check, heap, watch, cluster, cold-start,"
+        "say what to measure: day, lasting, overload, core, wal, library, groups, state, copy, check, heap, watch, cluster, cold-start,"
             + " memory, links, failover or restart");
   }
 

@@ -137,6 +137,9 @@ class SizeCommandsTest {
   @Test
   void refusesWhatItCannotMeasure() {
     assertThat(run("transfer", "--megabits=0")).isEqualTo(2);
+    assertThat(run("copy", "--store=h2")).isEqualTo(2);
+    assertThat(run("copy", "--steps=merge")).isEqualTo(2);
+    assertThat(run("copy", "--admin=" + directory.resolve("missing"))).isEqualTo(2);
     assertThat(run("expiry", "--keys=0")).isEqualTo(2);
     assertThat(run("check", "--databases=h2")).isEqualTo(2);
     assertThat(run("heap", "--entries=0")).isEqualTo(2);
@@ -144,6 +147,7 @@ class SizeCommandsTest {
     assertThat(run("state", "--megabytes=5,5")).isEqualTo(2);
     assertThat(err.toString())
         .contains("--groups must be 2 to 100000, not 1")
+        .contains("--store must be", "--steps must be", "--admin must name")
         .contains("give each size once, not [5, 5]");
   }
 }
