@@ -43,6 +43,9 @@ public final class Overload {
   /** A queue has grown if it is longer by this fraction. */
   private static final double GROWTH = 0.05;
 
+  /** Or by this much waiting time: a client's queue that has grown for 30 s adds less than 5 %. */
+  private static final double GROWTH_NANOS = 0.5e9;
+
   /** What each half of a probe adds at about 1.7 times the capacity. */
   private static final double FAST_GROWTH = 0.18;
 
@@ -172,7 +175,8 @@ public final class Overload {
   }
 
   private boolean isOutrun(long length, long wait, boolean isSteep, boolean isWidespread) {
-    boolean hasGrown = length + lateRefusals > (1 + GROWTH) * peakLength + 1;
+    double growth = Math.min(GROWTH, GROWTH_NANOS / Math.max(1, wait));
+    boolean hasGrown = length + lateRefusals > (1 + growth) * peakLength + 1;
     if (isOverloaded) {
       return hasHiddenGrowth || (hasGrown && wait > sustainedWait);
     }

@@ -37,6 +37,15 @@ class OverloadTest {
     assertThat(overload.maxWait(now)).isEqualTo(SECOND);
   }
 
+  /** A client's own queue is not cut back in the first 30 s, so it gains few percent per probe. */
+  @Test
+  void aLongQueueThatKeepsGrowingStaysOverloaded() {
+    for (; now < 60 * SECOND; now += SECOND / 10) {
+      overload.update(now / 1_000_000, now, now);
+    }
+    assertThat(overload.isSustained(now)).isTrue();
+  }
+
   @Test
   void aLongQueueThatDoesNotGrowIsNoOverload() {
     for (; now < 60 * SECOND; now += SECOND / 10) {

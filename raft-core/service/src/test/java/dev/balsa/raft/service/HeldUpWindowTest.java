@@ -61,6 +61,41 @@ class HeldUpWindowTest {
   }
 
   @Test
+  void anotherMembersLongCommandStartsNoOverload() {
+    List<Caller> fronts = IntStream.range(0, 3).mapToObj(i -> new Caller(slow, follower)).toList();
+    Runnable load =
+        () -> {
+          if (slow.nowMillis % 100 == 0) {
+            fronts.forEach(front -> front.propose(20));
+          }
+        };
+    run(2000, load);
+    new Caller(slow, cluster.leader).propose(8000);
+    run(30_000, load);
+
+    assertThat(fronts.stream().flatMap(front -> front.namesFrom(0))).containsOnly(Caller.SERVED);
+  }
+
+  @Test
+  void anImportThatFallsBehindDoesNotDisplaceAFrontEnd() {
+    Caller importer = new Caller(slow, cluster.leader);
+    importer.isPatient = true;
+    Caller front = new Caller(slow, cluster.leader);
+    run(
+        60_000,
+        () -> {
+          if (slow.nowMillis % 100 == 0) {
+            importer.propose(90);
+            front.propose(30);
+          }
+        });
+
+    assertThat(front.namesFrom(0)).containsOnly(Caller.SERVED);
+    // In arrival order, its last calls would wait 12 s.
+    assertThat(front.outcomes).allMatch(outcome -> outcome.millis() < 5000);
+  }
+
+  @Test
   void renewalsEnterTheLogWhileLongCommandsFillTheWindow() {
     Caller holder = new Caller(slow, cluster.leader);
     Caller other = new Caller(slow, cluster.leader);

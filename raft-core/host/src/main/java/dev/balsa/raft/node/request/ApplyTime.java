@@ -29,6 +29,7 @@ final class ApplyTime {
   /** Up to this stretch, a member counts as the only sender. */
   private static final double ALONE = 1.1;
 
+  /** At 1.4, the machine idled for an eighth of the time beside a rival's long commands. */
   private static final double MAIN_SENDER = 1.7;
 
   /** A member that has sent little lately would otherwise predict any wait for its next burst. */

@@ -44,7 +44,10 @@ final class OverdueCommands {
   /** From this wait on, equal shares have failed, and a line gets its place in arrival order. */
   private static final long STARVED = TimeUnit.SECONDS.toNanos(3);
 
-  /** Callers that ask for less than this multiple of what they get are no flood. */
+  /**
+   * Callers that ask for less than this multiple of what they get are no flood. In the search of
+   * mixes, starved front ends ask for up to 1.35 times, and the mildest floods for twice as much.
+   */
   private static final double MILD = 1.4;
 
   /** Choosing a line scans all of them, so one choice takes this much work, and a tick has few. */
@@ -71,7 +74,12 @@ final class OverdueCommands {
   private long takenAt;
 
   OverdueCommands(
-      LogWindow window, ApplyTime time, Overload overload, AtomicLong hostBacklog, NodeOptions options, long now) {
+      LogWindow window,
+      ApplyTime time,
+      Overload overload,
+      AtomicLong hostBacklog,
+      NodeOptions options,
+      long now) {
     this.hostBacklog = hostBacklog;
     this.threads = options.applyThreads();
     this.maxCredit = 2 * options.tick().toNanos();
@@ -118,10 +126,14 @@ final class OverdueCommands {
                   isDue(line, line.isPatient ? all : ordinary, now)
                       || (line.age(now) > shards && isSmall(line, lines, now)),
               now);
-      if (oldest == null || !window.hasOverdueRoom(callers, widening(oldest, ordinary, now))) {
+      if (oldest == null) {
         break;
       }
-      Line next = isStarved(oldest, all - yielded, now) ? oldest : nextInTurn(lines, oldest, now);
+      long ahead = oldest.isPatient ? all : ordinary;
+      if (!window.hasOverdueRoom(callers, widening(oldest, ahead, now))) {
+        break;
+      }
+      Line next = goesFirst(oldest, lines, now) ? oldest : nextInTurn(lines, oldest, now);
       turn = Math.max(turn, next.overdueTurn);
       boolean isSmall = isSmall(next, lines, now);
       long taken = 0;
@@ -176,12 +188,17 @@ final class OverdueCommands {
   }
 
   /**
-   * Whether the line waits long although the {@code demand} of all growing lines is no flood.
-   * Workers that change members look like such a line, and must not get an equal share beside it.
+   * Whether the oldest line waits long although the lane's callers are no flood. Workers that
+   * change members look like growing callers, and must then not get equal shares beside it. A small
+   * caller gives way only until it has waited long too.
    */
-  private boolean isStarved(Line line, long demand, long now) {
-    long age = line.age(now);
-    return !overload.isOverloaded() && age > STARVED && demand * time.stretch() < MILD * age;
+  private boolean goesFirst(Line oldest, List<Line> lines, long now) {
+    long age = oldest.age(now);
+    return age > STARVED
+        && !oldest.isPatient
+        && !overload.isOverloaded()
+        && demandOf(lines, line -> true, now) * time.stretch() < MILD * age
+        && lines.stream().noneMatch(line -> line.age(now) > STARVED && isSmall(line, lines, now));
   }
 
   /**
