@@ -68,8 +68,10 @@ class JvmOptionsTest {
   }
 
   @Test
-  void adminToolKeepsTheOptimizingCompiler() throws IOException {
-    assertThat(run("BALSA_JAVA_OPTS=", "examples/integrations/admin/bin/balsa-admin", "backup"))
+  void adminToolKeepsTheOptimizingCompilerOnlyToMoveData() throws IOException {
+    String tool = "examples/integrations/admin/bin/balsa-admin";
+    assertThat(run("BALSA_JAVA_OPTS=", tool, "status")).contains(QUICK);
+    assertThat(run("BALSA_JAVA_OPTS=", tool, "backup"))
         .doesNotContain(QUICK)
         .anyMatch(word -> word.contains("CompileThresholdScaling,com.sun.crypto.provider."));
   }
