@@ -181,6 +181,8 @@ final class Backups {
         .ifPresent(
             info -> {
               setBack(shard);
+              // An interrupted attempt has installed the backup, and this one sets that aside.
+              world.allMachines().forEach(each -> each.databases.beginRestore(shard));
               Server<?> host = world.member(Deployment.pick(info.replicas(), random));
               AdminClient.Action restore = shards -> shards.restore(shard, from, Set.of());
               boolean isDone =

@@ -45,21 +45,32 @@ final class DatabaseVolume {
 
   /** From now on, a restore may set this shard's database aside. */
   void beginRestore(long shard) {
+    // An earlier attempt may have set it aside, and have ended before it opened the next one.
+    if (!isSetAside(shard)) {
+      nextSetAside.put(shard, nextSetAsideOf(shard));
+    }
+  }
+
+  private boolean isSetAside(long shard) {
+    Path aside = nextSetAside.get(shard);
+    return aside != null && Files.exists(aside);
+  }
+
+  private Path nextSetAsideOf(long shard) {
     int number = 1;
     while (Files.exists(path.resolve("lost-replaced-" + number + "-group-" + shard))) {
       number++;
     }
-    nextSetAside.put(shard, path.resolve("lost-replaced-" + number + "-group-" + shard));
+    return path.resolve("lost-replaced-" + number + "-group-" + shard);
   }
 
   /** What its database has made durable. That goes with the files if a restore sets them aside. */
   long promised(long shard, Marks marks) {
-    Path aside = nextSetAside.get(shard);
-    if (aside != null && Files.exists(aside)) {
+    if (isSetAside(shard)) {
       if (flushed.remove(shard) != null) {
         marks.on(Excuse.REPLACED_DATABASE);
       }
-      beginRestore(shard);
+      nextSetAside.put(shard, nextSetAsideOf(shard));
     }
     return flushed.getOrDefault(shard, 0L);
   }
