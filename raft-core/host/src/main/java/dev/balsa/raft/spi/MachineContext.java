@@ -60,6 +60,11 @@ public interface MachineContext {
    * founded on existing data, any earlier owner is accepted, and after an offline recovery the
    * former cluster is.
    *
+   * <p>A restored or copied group also accepts the owner that came in its installed checkpoint.
+   * Unless {@link DurableStateMachine#install} calls this method too, the host looks for that owner
+   * as plain text in the checkpoint's files. If it finds none, as in compressed or encrypted files,
+   * it accepts the first owner that is checked afterwards.
+   *
    * @param stored what the database holds; null or empty for a new one
    * @throws IllegalStateException if it names another owner
    */

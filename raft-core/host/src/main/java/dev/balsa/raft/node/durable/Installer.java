@@ -103,8 +103,9 @@ final class Installer {
   /** Has the machine install the checkpoint. May be repeated after a failure. */
   void finish(long index) throws IOException {
     // A restored group's log never begins in the first generation.
-    if (Founding.generationOf(index) > 0) {
-      MachineDirectory.write(files.inheritedOwner(), MachineBinding.ANY_OWNER);
+    boolean mayInherit = Founding.generationOf(index) > 0;
+    if (mayInherit) {
+      files.inheritedOwner().beforeInstall();
     }
     try {
       machine.install(files.of(Stage.INSTALLING, index), index);
@@ -116,6 +117,9 @@ final class Installer {
         LOG.warn("the installation has failed; the old database is in {}", files.previous());
       }
       throw e;
+    }
+    if (mayInherit) {
+      files.inheritedOwner().afterInstall(files.of(Stage.INSTALLING, index));
     }
     onReplaced();
     // Those that have failed go first, or a restart would install one of them.

@@ -19,9 +19,6 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class MachineBinding implements MachineContext {
-  /** In place of an inherited owner that is not known yet. */
-  static final String ANY_OWNER = "any";
-
   private final LogIdentity log;
   private final long group;
   private final MachineDirectory files;
@@ -91,26 +88,17 @@ final class MachineBinding implements MachineContext {
     if (!isImport
         && stored != null
         && !stored.isEmpty()
-        && !formerOwners.contains(stored)
-        && !isInherited(stored)) {
+        // First, because a former owner also shows that the checkpoint held no other.
+        && !isInherited(stored)
+        && !formerOwners.contains(stored)) {
       MachineContext.super.checkOwner(MachineDirectory.printable(stored));
       isOwnerChecked = true;
     }
   }
 
-  /**
-   * A checkpoint of a restored group may still name the backup's cluster, and that of a copied
-   * shard its source, also on a member that never saw the backup. So the first owner that is
-   * checked after an installation is accepted, and after that no other.
-   */
   private boolean isInherited(String stored) {
     try {
-      String inherited = MachineDirectory.read(files.inheritedOwner());
-      if (ANY_OWNER.equals(inherited)) {
-        MachineDirectory.write(files.inheritedOwner(), stored);
-        return true;
-      }
-      return stored.equals(inherited);
+      return files.inheritedOwner().accepts(stored, group);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
