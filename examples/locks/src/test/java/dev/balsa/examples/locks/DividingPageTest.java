@@ -65,7 +65,7 @@ class DividingPageTest {
           *'create 3'*) interrupt 4 'stores the copy' "$@" ;;
           *'create 4'*) interrupt 5 'waiting until' "$@" ;;
           *'--group 2 Keep'*) interrupt 6 . "$@" ;;
-          *backup*) interrupt 4 . "$@" ;;
+          *'backup divided'*) interrupt 4 . "$@" ;;
           *'--group 1 Keep'*) interrupt 3 . "$@" ;;
           *status) for try in 1 2 3 4 5 6 7 8 9; do ! tool "$@" || return 0; sleep 2; done ;;
         esac

@@ -35,6 +35,12 @@ class DivisibleLocks extends TypedStateMachine<DivisibleLocks.Command, Long, Div
   @Since(2)
   record Keep(String id, Part part) implements Command {}
 
+  @Since(2)
+  record Kept(String id, int of) implements Command {}
+
+  @Since(2)
+  record Purge(String id) implements Command {}
+
   record Part(int number, int of) {
     static int numberOf(String lock, int parts) {
       CRC32 hash = new CRC32();
@@ -56,6 +62,32 @@ class DivisibleLocks extends TypedStateMachine<DivisibleLocks.Command, Long, Div
 
   record Division(String id, boolean isFrozen, Part part) {
     static final Division NONE = new Division("", false, new Part(0, 1));
+
+    Division freeze(String nextId) {
+      require(!isFrozen, "frozen", "the shard is frozen with the id " + id);
+      require(!id.equals(nextId), "stale", "use a fresh id");
+      return new Division(nextId, true, part);
+    }
+
+    Division keep(String freezeId, Part kept) {
+      Division next = new Division(freezeId, false, kept);
+      if (!equals(next)) {
+        require(isFrozen && id.equals(freezeId), "stale", "not frozen with " + freezeId);
+        require(part.includes(kept), "part", "choose a part of " + part);
+      }
+      return next;
+    }
+
+    long kept(String freezeId, int of) {
+      require(!isFrozen && id.equals(freezeId), "stale", "no part was kept with " + freezeId);
+      require(part.of() == of, "part", "this shard has " + part);
+      return part.number();
+    }
+
+    void requireOwn(String lock) {
+      require(!isFrozen, "frozen", "the shard is being divided");
+      require(part.owns(lock), "wrong-shard", "this shard has " + part);
+    }
   }
 
   record Ticket(String lock, long token, int leaseSeconds, Instant renewed) {
@@ -89,46 +121,36 @@ class DivisibleLocks extends TypedStateMachine<DivisibleLocks.Command, Long, Div
   @Override
   protected Long apply(Command command, long index) {
     if (command instanceof Freeze freeze) {
-      return freeze(freeze.id());
+      division = division.freeze(freeze.id());
+      return (long) tickets.size();
     }
     if (command instanceof Keep keep) {
       return keep(keep.id(), keep.part());
     }
+    if (command instanceof Kept kept) {
+      return division.kept(kept.id(), kept.of());
+    }
+    if (command instanceof Purge) {
+      return 0L; // Keep has deleted everything
+    }
     if (command instanceof Acquire acquire) {
-      requireOwn(acquire.lock());
+      division.requireOwn(acquire.lock());
       return acquire(acquire, index);
     }
     if (command instanceof Renew renew) {
-      requireOwn(renew.lock());
+      division.requireOwn(renew.lock());
       return renew(renew.owner());
     }
     Release release = (Release) command;
-    requireOwn(release.lock());
+    division.requireOwn(release.lock());
     Ticket released = tickets.remove(release.owner());
     return released == null ? 0 : released.token();
   }
 
-  private long freeze(String id) {
-    require(!division.isFrozen(), "frozen", "the shard is frozen with the id " + division.id());
-    require(!division.id().equals(id), "stale", "use a fresh id");
-    division = new Division(id, true, division.part());
-    return tickets.size();
-  }
-
   private long keep(String id, Part part) {
-    Division next = new Division(id, false, part);
-    if (!division.equals(next)) {
-      require(division.isFrozen() && division.id().equals(id), "stale", "not frozen with " + id);
-      require(division.part().includes(part), "part", "choose a part of " + division.part());
-      tickets.values().removeIf(ticket -> !part.owns(ticket.lock()));
-      division = next;
-    }
+    division = division.keep(id, part);
+    tickets.values().removeIf(ticket -> !part.owns(ticket.lock()));
     return tickets.size();
-  }
-
-  private void requireOwn(String lock) {
-    require(!division.isFrozen(), "frozen", "the shard is being divided");
-    require(division.part().owns(lock), "wrong-shard", "this shard has " + division.part());
   }
 
   private long acquire(Acquire request, long token) {
@@ -151,7 +173,7 @@ class DivisibleLocks extends TypedStateMachine<DivisibleLocks.Command, Long, Div
     return old.token();
   }
 
-  private static void require(boolean condition, String code, String message) {
+  static void require(boolean condition, String code, String message) {
     if (!condition) {
       throw RejectedException.of(code, message);
     }
@@ -159,7 +181,7 @@ class DivisibleLocks extends TypedStateMachine<DivisibleLocks.Command, Long, Div
 
   /** The holder's token, or 0. */
   long holder(String lock) {
-    requireOwn(lock);
+    division.requireOwn(lock);
     var queue = tickets.values().stream().filter(ticket -> ticket.lock().equals(lock));
     return queue.findFirst().map(Ticket::token).orElse(0L);
   }

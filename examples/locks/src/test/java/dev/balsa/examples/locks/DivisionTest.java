@@ -183,12 +183,13 @@ class DivisionTest {
   /** As {@link RoutingClient#call}. */
   private long route(Acquire acquire) {
     long shard = RoutingClient.shardOf(acquire.lock());
-    var first = send(shard, acquire.owner(), acquire);
-    return (codeOf(first).equals("frozen")
-            ? send(shard, acquire.owner() + "/divided", acquire)
-            : first)
-        .join()
-        .value();
+    for (String key = acquire.owner(); ; key += "/divided") {
+      var answer = send(shard, key, acquire);
+      if (!codeOf(answer).equals("frozen")) {
+        return answer.join().value();
+      }
+      holder(shard, acquire.lock()).join();
+    }
   }
 
   private CompletableFuture<Long> holder(long shard, String lock) {

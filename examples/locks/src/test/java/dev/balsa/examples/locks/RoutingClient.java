@@ -8,6 +8,7 @@ import dev.balsa.raft.node.RaftException;
 import dev.balsa.remote.RemoteClient;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 
 /**
@@ -15,6 +16,8 @@ import java.util.concurrent.ExecutionException;
  */
 class RoutingClient {
   static final long[] SHARDS = {1, 2, 3, 4}; // by part
+
+  private static final int MAX_PAUSE_SECONDS = 3600;
 
   private final RemoteClient<Command, Long, String, Long> client;
 
@@ -27,14 +30,42 @@ class RoutingClient {
   }
 
   long call(String key, String lock, Command command) throws Exception {
-    try {
-      return client.proposeOnce(shardOf(lock), key, command).get().value();
-    } catch (ExecutionException e) {
-      if (!RaftException.from(e).code().equals("frozen")) {
-        throw e;
+    while (true) {
+      try {
+        return client.proposeOnce(shardOf(lock), key, command).get().value();
+      } catch (ExecutionException e) {
+        if (!isTooEarly(e)) {
+          throw e;
+        } else if (RaftException.from(e).code().equals("frozen")) {
+          key += "/divided";
+        }
+        awaitShardOf(lock);
       }
-      return client.proposeOnce(shardOf(lock), key + "/divided", command).get().value();
     }
+  }
+
+  private static boolean isTooEarly(ExecutionException e) {
+    RaftException failure = RaftException.from(e);
+    return failure.code().equals("frozen")
+        || Set.of("UNKNOWN_SHARD", "LOST").contains(failure.reasonName());
+  }
+
+  private void awaitShardOf(String lock) throws Exception {
+    for (int seconds = 0; ; seconds++) {
+      try {
+        client.query(shardOf(lock), lock).get();
+        return;
+      } catch (ExecutionException e) {
+        if (!isTooEarly(e) || seconds == MAX_PAUSE_SECONDS) {
+          throw e;
+        }
+        pause();
+      }
+    }
+  }
+
+  void pause() throws InterruptedException {
+    Thread.sleep(1000);
   }
 
   public static void main(String[] args) throws Exception {
