@@ -248,11 +248,14 @@ public final class AdminTool {
     terminal.print(Listings.members(calls.survey(), deadShards(calls, group.id)));
   }
 
-  @Command(description = "List the shards with their placement and moves.")
+  @Command(description = "List the shards with their placement and moves, and the deleted ids.")
   void shards() throws InterruptedException {
     Calls calls = connectToRead(0);
     Placement placement = calls.placement();
     terminal.print(Listings.shards(placement, Problems.outages(calls)));
+    if (placement.getDeletedCount() > 0) {
+      terminal.notice("shards " + placement.getDeletedList() + " are deleted; choose other ids");
+    }
     if (placement.getUnexpectedCount() > 0) {
       terminal.warn(
           "hosts store replicas that the catalog does not expect; 'unexpected' lists them");

@@ -83,7 +83,7 @@ final class StatusCommand extends ReplicaCommands.Subcommand {
   private void showNotices(List<String> notices) {
     // Scripts take each JSON row for a problem.
     Consumer<String> print = tool.terminal.isJson() ? tool.terminal::warn : this::line;
-    notices.stream().limit(MAX_NOTICES_SHOWN).forEach(each -> print.accept("notice: " + each));
+    notices.stream().limit(MAX_NOTICES_SHOWN).forEach(tool.terminal::notice);
     if (notices.size() > MAX_NOTICES_SHOWN) {
       print.accept("and " + (notices.size() - MAX_NOTICES_SHOWN) + " more notices");
     }

@@ -65,6 +65,15 @@ final class Terminal {
     }
   }
 
+  /** Adds a line to a result. Scripts take each JSON row for an item, so it is no row. */
+  void notice(String message) {
+    if (isJson) {
+      warn("notice: " + message);
+    } else {
+      out.println(Table.escape("notice: " + message));
+    }
+  }
+
   void warn(String message) {
     bar.clear();
     err.println("balsa-admin: " + Table.escape(message));

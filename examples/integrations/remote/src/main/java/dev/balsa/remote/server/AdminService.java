@@ -73,6 +73,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
             shards()
                 .list()
                 .thenCombine(shards().hosts(), Reports::placement)
+                .thenApply(placement -> Reports.withDeleted(placement, shards().localView()))
                 .thenCombine(shards().unexpectedReplicas(), StoredReplicas::addTo));
   }
 

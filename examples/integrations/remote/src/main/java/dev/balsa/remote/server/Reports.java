@@ -193,6 +193,17 @@ final class Reports {
     return report.build();
   }
 
+  /** Call this after a linearizable read of the catalog, which makes the view current. */
+  static Placement withDeleted(Placement placement, Shards.LocalView view) {
+    Placement.Builder result = placement.toBuilder();
+    for (Shards.LocalView.Row row : view.rows()) {
+      if (row.info() != null && row.info().phase() == ShardInfo.Phase.DELETED) {
+        result.addDeleted(row.group());
+      }
+    }
+    return result.build();
+  }
+
   static Placement placement(List<ShardInfo> shards, List<HostInfo> hosts) {
     Placement.Builder placement = Placement.newBuilder();
     for (ShardInfo shard : shards) {
