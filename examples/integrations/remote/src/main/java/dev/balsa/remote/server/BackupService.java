@@ -52,6 +52,9 @@ final class BackupService extends BackupsGrpc.BackupsImplBase {
   /** An upload leaves this much free, because the log may be on the same disk. */
   private static final long SPARE_DISK_BYTES = 64 << 20;
 
+  /** Caps the disk space that a copy sees. Only for tests, which cannot shrink a disk. */
+  static volatile long maxUsableBytes = Long.MAX_VALUE;
+
   private final Semaphore capacity = new Semaphore(MAX_TRANSFERS);
   private final LocalGroups groups;
   private final Access access;
@@ -177,7 +180,8 @@ final class BackupService extends BackupsGrpc.BackupsImplBase {
       Path file = Files.createFile(upload.path().resolve("upload.tar"));
       // The sender streams the backup, and does not know its size. The upload, its unpacked
       // checkpoint and the installed database exist at once, maybe on the disk of the log.
-      long limit = Math.max(0, Files.getFileStore(file).getUsableSpace() - SPARE_DISK_BYTES) / 3;
+      long usable = Math.min(Files.getFileStore(file).getUsableSpace(), maxUsableBytes);
+      long limit = Math.max(0, usable - SPARE_DISK_BYTES) / 3;
       out.request(WAITING_CHUNKS);
       store(
           transfer,

@@ -114,6 +114,34 @@ class BackupServiceTest extends RemoteFixture {
     await(() -> metric(server, "memory_bytes") == 0);
   }
 
+  @Test
+  void aCopysUploadMayTakeAThirdOfTheSpareDiskSpace() throws Exception {
+    var shards = start().shards;
+    shards.create(7, Set.of(1L)).get();
+    ByteString whole = rest(fetch(7));
+    long enough = (64L << 20) + 3L * whole.size();
+
+    for (long usable : new long[] {0, enough - 1}) {
+      assertThatThrownBy(() -> copy(whole, usable))
+          .hasMessageContainingAll("TOO_LARGE", "a third of what", "free space there");
+    }
+    assertThat(shards.list().get()).hasSize(1);
+    assertThat(copy(whole, enough)).isTrue();
+  }
+
+  private boolean copy(ByteString backup, long usableBytes) throws Exception {
+    BackupService.maxUsableBytes = usableBytes;
+    try {
+      var call = stub.copyShard();
+      call.write(
+          RestoreChunk.newBuilder().setShard(8).setSource(7).addHosts(1).setData(backup).build());
+      call.halfClose();
+      return call.read().getCopied();
+    } finally {
+      BackupService.maxUsableBytes = Long.MAX_VALUE;
+    }
+  }
+
   private void assertUploadRefused(ByteString data, long maxBytes, String text) {
     assertThatThrownBy(
             () -> {
