@@ -182,7 +182,7 @@ final class Listings {
       Problem outage = outages.get(shard.getId());
       table.add(
           shard.getId(),
-          outage != null && shard.getPhase().equals("READY")
+          outage != null && List.of("READY", "LOST").contains(shard.getPhase())
               ? outage.kind().name()
               : shard.getPhase(),
           List.copyOf(shard.getHostsList()),

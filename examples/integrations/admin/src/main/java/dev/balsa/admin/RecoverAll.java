@@ -70,7 +70,7 @@ final class RecoverAll {
     if (hasCatalog) {
       for (ShardReport shard : calls.placement().getShardsList()) {
         if (shard.getPhase().equals("LOST")) {
-          left.put(shard.getId(), lost(shard.getId()));
+          left.put(shard.getId(), lost(shard));
         } else if (!shard.getPhase().equals("DELETING")) {
           shards.add(shard.getId());
         }
@@ -85,10 +85,8 @@ final class RecoverAll {
     return shards;
   }
 
-  private static AdminException lost(long shard) {
-    return new AdminException(
-        "it is LOST; bring back a disk that has its data, or run 'restore FILE --shard %s'"
-            .formatted(shard));
+  private static AdminException lost(ShardReport shard) {
+    return new AdminException("it is LOST: " + shard.getProblem());
   }
 
   private void plan(Set<Long> groups, boolean isPreview) throws InterruptedException {

@@ -14,6 +14,7 @@ import java.io.StringReader;
 import java.io.StringWriter;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -112,6 +113,8 @@ class CreateCommandTest {
     assertRefused(1, "create 0 --from 1 --hosts 1", "must be 1 to");
     assertRefused(1, "create 13 --from 1 --hosts 1", "PERMISSION_DENIED");
     assertRefused(2, "create 1 --from 1 --hosts 1", "must name another shard");
+    assertThat(admin("shards").out()).contains("notice: shards [3] are deleted");
+    assertThat(admin("shards --json").err()).contains("notice: shards [3] are deleted");
     assertThat(admin("shards --json").column("shard")).containsExactly("1", "2");
   }
 
@@ -121,6 +124,10 @@ class CreateCommandTest {
 
   /** Makes the change when the progress bar first shows that the catalog has been captured. */
   private Invocation backUp(Path file, Runnable change) {
+    return tryToBackUp(file, change).exits(0);
+  }
+
+  private Invocation tryToBackUp(Path file, Runnable change) {
     StringWriter out = new StringWriter();
     StringWriter err =
         new StringWriter() {
@@ -140,9 +147,9 @@ class CreateCommandTest {
             new PrintWriter(out),
             new PrintWriter(err),
             new Streams(
-                InputStream.nullInputStream(), OutputStream.nullOutputStream(), true, true));
+                InputStream.nullInputStream(), OutputStream.nullOutputStream(), false, true));
     int status = AdminTool.run(terminal, ("backup --yes " + file + options()).split(" ", -1));
-    return new Invocation(status, out.toString(), err.toString()).exits(0);
+    return new Invocation(status, out.toString(), err.toString());
   }
 
   @Test
@@ -159,6 +166,48 @@ class CreateCommandTest {
     assertThat(second.out()).contains("the catalog and 3 shards");
 
     assertThat(admin("backup --yes --without 3 " + file).exits(0).err()).isEmpty();
+  }
+
+  @Test
+  void aBackupFailsIfNoHostReportsAShardThatHasAppeared() throws Exception {
+    start(3);
+    Runnable copyToAHostThatStops =
+        () -> {
+          admin("create 2 --from 1 --hosts 3").exits(0);
+          cluster.host(3).stop();
+        };
+
+    // To standard output, so that it does not begin again and wait for that host.
+    assertThat(tryToBackUp(Path.of("-"), copyToAHostThatStops).exits(1).err())
+        .contains("shard 2 was copied or restored during the backup");
+  }
+
+  @Test
+  void aCopyThatIsLoadingIsANotice() throws Exception {
+    start(1);
+    CompletableFuture<Boolean> isStarting = new CompletableFuture<>();
+    CompletableFuture<Boolean> mayLoad = new CompletableFuture<>();
+    cluster.shardMachines =
+        () ->
+            new TestCluster.Total() {
+              @Override
+              protected void restoreState(Long state) {
+                isStarting.complete(true);
+                mayLoad.join();
+                super.restoreState(state);
+              }
+            };
+    var copy = CompletableFuture.supplyAsync(() -> admin("create 2 --from 1 --hosts 1"));
+    try {
+      isStarting.get();
+      assertThat(admin("status").exits(5).out())
+          .contains("copying (notice): group 2", "if no tool is running, repeat")
+          .doesNotContain("shard-lost", "restore", "delete");
+      assertThat(admin("shards --json").column("phase")).containsExactly("READY", "COPYING");
+    } finally {
+      mayLoad.complete(true);
+    }
+    copy.get().exits(0);
   }
 
   @Test

@@ -4,6 +4,7 @@ package dev.balsa.micrometer;
 import dev.balsa.raft.shard.ShardInfo;
 import dev.balsa.raft.shard.Shards;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
@@ -14,6 +15,7 @@ final class ShardMeters {
   private final Shards<?, ?, ?> shards;
   private final AtomicBoolean isListing = new AtomicBoolean();
   private volatile List<ShardInfo> listed = List.of();
+  private volatile Set<Long> copies = Set.of();
 
   ShardMeters(Shards<?, ?, ?> shards) {
     this.shards = shards;
@@ -23,7 +25,7 @@ final class ShardMeters {
     meters.gauge(
         "shards_lost",
         "Shards of the cluster that have no replica with data",
-        () -> count(shard -> shard.phase() == ShardInfo.Phase.LOST));
+        () -> count(this::isLost));
     meters.gauge(
         "shards_with_problems",
         "Shards of the cluster that report a problem",
@@ -34,13 +36,21 @@ final class ShardMeters {
         () -> shards.localProblems().size());
   }
 
+  private boolean isLost(ShardInfo shard) {
+    return shard.phase() == ShardInfo.Phase.LOST && !copies.contains(shard.id());
+  }
+
   /** A listing needs a quorum, for which a scrape must not wait. So it serves the next scrape. */
   private long count(Predicate<ShardInfo> which) {
     if (isListing.compareAndSet(false, true)) {
       var unused =
           shards
               .list()
-              .thenAccept(all -> listed = all)
+              .thenAccept(
+                  all -> {
+                    copies = shards.unfinishedCopies().keySet();
+                    listed = all;
+                  })
               .whenComplete((done, failure) -> isListing.set(false));
     }
     return listed.stream().filter(which).count();

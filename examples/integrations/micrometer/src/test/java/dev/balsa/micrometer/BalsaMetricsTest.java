@@ -6,6 +6,8 @@ import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.backup.Backup;
+import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.netty.NettyTransport;
@@ -147,6 +149,30 @@ class BalsaMetricsTest {
     await(() -> shards.catalog().readyTerm() != 0);
     var unused = shards.create(7, Set.of(1L));
     await(() -> gauge("shard_replicas_down") == 1 && gauge("shards_with_problems") == 1);
+    assertThat(gauge("shards_lost")).isZero();
+  }
+
+  @Test
+  void aCopyThatHasNeverServedIsNotCountedAsLost(@TempDir Path backups) throws Exception {
+    Shards<Long, Long, Echo> shards =
+        Shards.<Long, Long, Echo>on(
+                host,
+                Codec.LONG,
+                id -> {
+                  if (id == 8) {
+                    throw new IllegalStateException("injected");
+                  }
+                  return new Echo();
+                })
+            .start();
+    BalsaMetrics.of(host).shards(shards).build().bindTo(registry);
+    await(() -> shards.catalog().readyTerm() != 0);
+    shards.create(7, Set.of(1L)).get();
+    Path file = backups.resolve("backup.tar");
+    shards.backup(BackupWriter.to(file));
+
+    var unused = shards.createFrom(8, Set.of(1L), Backup.open(file), 7);
+    await(() -> gauge("shards_with_problems") == 1);
     assertThat(gauge("shards_lost")).isZero();
   }
 

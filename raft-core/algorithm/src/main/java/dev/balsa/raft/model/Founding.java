@@ -32,6 +32,12 @@ public record Founding(long id, long index) {
   private static final long NAME_MASK = (1L << NAME_BITS) - 1;
 
   /**
+   * Set in the index of a copy's first founding, and never by {@link #successor}. Without it, an
+   * interrupted copy would look like the interrupted restore of a shard that has served.
+   */
+  private static final long COPY_BIT = 1L << 44;
+
+  /**
    * Checks that both numbers are set, or neither.
    *
    * @throws IllegalArgumentException otherwise
@@ -50,6 +56,16 @@ public record Founding(long id, long index) {
   /** Whether this is {@link #NONE}. */
   public boolean isNone() {
     return id == 0;
+  }
+
+  /** Whether the group was created as a copy, and has not been restored or recovered since. */
+  public boolean isCopy() {
+    return generationOf(index) > 0 && (index & COPY_BIT) != 0;
+  }
+
+  /** This {@linkplain #successor successor}, marked as the first founding of a copy. */
+  public Founding asCopy() {
+    return new Founding(id, index | COPY_BIT);
   }
 
   /** Whether there is a founding id, and a log with this commit index knows it to be committed. */

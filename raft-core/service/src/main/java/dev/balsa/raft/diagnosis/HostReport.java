@@ -11,6 +11,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -39,6 +40,7 @@ public final class HostReport {
   private static final Codec<CheckReport> CHECK = Codec.of(CheckReport.class);
   private static final Codec<ZoneReport> ZONE = Codec.of(ZoneReport.class);
   private static final Codec<OldCopy> COPY = Codec.of(OldCopy.class);
+  private static final Codec<CopyReport> UNFINISHED = Codec.of(CopyReport.class);
   private static final Codec<CatalogReport> CATALOG = Codec.of(CatalogReport.class);
 
   private final long host;
@@ -62,6 +64,9 @@ public final class HostReport {
   /** Empty from older releases. */
   final List<ZoneReport> zones;
 
+  /** The copies of shards that have never served, by group; empty from older releases. */
+  final Map<Long, CopyReport> unfinished = new TreeMap<>();
+
   /** A report as older releases make it. */
   HostReport(
       long host,
@@ -81,7 +86,7 @@ public final class HostReport {
       Collection<ReplicaDetails> details,
       List<OldCopy> copies,
       List<CheckReport> checks) {
-    this(host, replicas, shards, connected, catalog, details, copies, checks, List.of());
+    this(host, replicas, shards, connected, catalog, details, copies, checks, List.of(), List.of());
   }
 
   private HostReport(
@@ -93,7 +98,9 @@ public final class HostReport {
       Collection<ReplicaDetails> details,
       List<OldCopy> copies,
       List<CheckReport> checks,
-      List<ZoneReport> zones) {
+      List<ZoneReport> zones,
+      List<CopyReport> unfinished) {
+    unfinished.forEach(each -> this.unfinished.put(each.group(), each));
     this.zones = zones;
     this.host = host;
     this.replicas = List.copyOf(replicas);
@@ -126,7 +133,8 @@ public final class HostReport {
         List.of(ReplicaDetails.of(node)),
         List.of(),
         CheckReport.of(node).toList(),
-        ZoneReport.of(node));
+        ZoneReport.of(node),
+        List.of());
   }
 
   /** The report of a host without {@link Shards}. */
@@ -156,12 +164,16 @@ public final class HostReport {
             .flatMap(id -> host.find(id).stream())
             .flatMap(node -> ZoneReport.of(node).stream())
             .distinct()
-            .toList());
+            .toList(),
+        List.of());
   }
 
   /** The report of a host with shards, with its copy of the catalog. */
   public static HostReport of(Shards<?, ?, ?> shards) {
+    // Read before and after the rows, or a copy that ends or begins meanwhile would seem lost.
+    Map<Long, Duration> unfinished = new TreeMap<>(shards.unfinishedCopies());
     Shards.LocalView view = shards.localView();
+    unfinished.putAll(shards.unfinishedCopies());
     long self = view.host().self().id();
     Map<Long, ReplicaReport> replicas = running(view.host(), true);
     Map<Long, String> problems = shards.localProblems();
@@ -188,7 +200,10 @@ public final class HostReport {
         detailsOf(view.host()),
         copies,
         checksOf(view.host()),
-        ZoneReport.of(shards.catalog()));
+        ZoneReport.of(shards.catalog()),
+        unfinished.entrySet().stream()
+            .map(copy -> new CopyReport(copy.getKey(), copy.getValue().toMillis()))
+            .toList());
   }
 
   private static List<ReplicaDetails> detailsOf(RaftHost host) {
@@ -236,6 +251,7 @@ public final class HostReport {
       write(out, COPY, copies);
       write(out, CHECK, List.copyOf(checks.values()));
       write(out, ZONE, zones);
+      write(out, UNFINISHED, List.copyOf(unfinished.values()));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -265,7 +281,8 @@ public final class HostReport {
           in.available() > 0 ? read(in, DETAILS) : List.of(),
           in.available() > 0 ? read(in, COPY) : List.of(),
           in.available() > 0 ? read(in, CHECK) : List.of(),
-          in.available() > 0 ? read(in, ZONE) : List.of());
+          in.available() > 0 ? read(in, ZONE) : List.of(),
+          in.available() > 0 ? read(in, UNFINISHED) : List.of());
     } catch (RuntimeException e) {
       throw new IOException("malformed host report: " + e, e);
     }

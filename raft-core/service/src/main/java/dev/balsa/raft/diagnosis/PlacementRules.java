@@ -58,6 +58,7 @@ record PlacementRules(ServiceRules service, GroupView group) {
     // The size of a group that was never recovered is its owner's choice.
     if (isSettled
         && Founding.generationOf(group.latest.founding().index()) > 0
+        && !group.latest.founding().isCopy()
         && wanted.size() > group.voters.size()) {
       String detail =
           "since a recovery; to keep a smaller size, resize to that"

@@ -72,10 +72,16 @@ public enum ProblemKind {
       "%2$s: an unexpected replica is kept on %1$s", "It may hold writes that the shard lacks."),
   /** A group could have three voters, or those that it had before a recovery, and has fewer. */
   TOO_FEW_REPLICAS("%2$s: too few voters, only %1$s", "One lost disk may lose writes."),
+  /** A copy of a shard has never served, and has not advanced for five minutes. */
+  COPY_STALLED(
+      "%2$s: a copy to %1$s has not advanced", "The new shard does not serve. Nothing is lost."),
   /** A group has the voters that it needs, and is electing a leader. */
   NO_LEADER("%2$s: no leader is known on %1$s", "Requests wait."),
   /** A replica is getting its data from its peers. */
-  REPAIRING("%2$s: a repair is in progress on %1$s", "The group has one copy fewer.");
+  REPAIRING("%2$s: a repair is in progress on %1$s", "The group has one copy fewer."),
+  /** A shard is being created as a copy of another. */
+  COPYING(
+      "%2$s: a copy to %1$s is under way", "The new shard does not serve yet. Nothing is lost.");
 
   /** How urgent a problem is. */
   public enum Severity {

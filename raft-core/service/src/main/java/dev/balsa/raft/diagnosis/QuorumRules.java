@@ -10,11 +10,16 @@ import static dev.balsa.raft.diagnosis.ProblemKind.UNEXPECTED_REPLICA;
 import dev.balsa.raft.diagnosis.Step.Action;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /** Finds out whether one group lacks the voters or the data to serve. */
 @NullMarked
 record QuorumRules(ServiceRules service, GroupView group) {
+  /** One step, such as storing or loading a copy, takes under a minute for each gigabyte. */
+  private static final long STALL_MINUTES = 5;
+
   boolean findLostShard() {
     if (group.shard == null || !group.shard.isIn(Phase.LOST)) {
       return false;
@@ -22,9 +27,27 @@ record QuorumRules(ServiceRules service, GroupView group) {
       return true;
     }
     List<Long> hosts = group.shard.replicas();
+    if (service.unfinishedCopies.contains(group.id)) {
+      addUnfinishedCopy(hosts);
+      return true;
+    }
     String detail = group.liveCopies(group.shard).isEmpty() ? "" : "another host has kept a copy";
     group.add(SHARD_LOST, hosts, detail, group.step(Action.MOUNT_DATA, hosts), group.lastResorts());
     return true;
+  }
+
+  /** Only the host that receives a copy sees its steps, so any host's progress counts. */
+  private void addUnfinishedCopy(List<Long> hosts) {
+    boolean isStalled =
+        service.reports.values().stream()
+            .flatMap(report -> Stream.ofNullable(report.unfinished.get(group.id)))
+            .allMatch(copy -> copy.idleMillis() >= TimeUnit.MINUTES.toMillis(STALL_MINUTES));
+    Step repeat = group.step(Action.REPEAT_COPY, hosts);
+    if (isStalled) {
+      group.add(ProblemKind.COPY_STALLED, hosts, "for " + STALL_MINUTES + " minutes", repeat);
+    } else {
+      group.add(ProblemKind.COPYING, hosts, "", repeat);
+    }
   }
 
   boolean findNoQuorum() {

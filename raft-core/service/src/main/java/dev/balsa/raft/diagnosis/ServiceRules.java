@@ -30,6 +30,9 @@ final class ServiceRules {
   /** Whether the catalog has a leader, so that its copies are current and shards can be changed. */
   boolean hasCatalogLeader;
 
+  /** By the same host's catalog as the shards: a lagging one may not know that a copy served. */
+  final Set<Long> unfinishedCopies = new TreeSet<>();
+
   private final Map<Long, List<ReplicaReport>> groups = new TreeMap<>(Problem.CATALOG_FIRST);
   private final Map<Long, ShardReport> shards = new TreeMap<>();
   private final Map<Long, List<OldCopy>> copies = new TreeMap<>();
@@ -115,6 +118,7 @@ final class ServiceRules {
   int toleratedFailures() {
     return views().stream()
         .filter(group -> group.shard == null || group.shard.isLive())
+        .filter(group -> !unfinishedCopies.contains(group.id))
         .mapToInt(group -> new OutageRules(this, group).toleratedFailures())
         .min()
         .orElse(0);
@@ -199,6 +203,7 @@ final class ServiceRules {
               report.shards.forEach(shard -> shards.put(shard.group(), shard));
               report.copies.forEach(copy -> copiesOf(copy.group()).add(copy));
               catalog = report.catalog;
+              unfinishedCopies.addAll(report.unfinished.keySet());
             });
     shards.keySet().forEach(this::replicasOf);
   }

@@ -106,6 +106,16 @@ record Cluster(
         && (catalog.inventory(id).configuration().isAnnounced() || holders(id).isEmpty());
   }
 
+  /** Whether the shard is a copy that has never served, so that its source has all its data. */
+  boolean isUnfinishedCopy(long id) {
+    Configuration recorded = catalog.inventory(id).configuration();
+    Placement shard = catalog.shards.get(id);
+    return recorded.isAnnounced()
+        && recorded.founding().isCopy()
+        && shard != null
+        && shard.phase() != Phase.DELETED;
+  }
+
   /** The hosts of the placement that may have the shard's data. */
   List<Long> holders(long id) {
     Placement shard = catalog.known(id);
@@ -126,7 +136,8 @@ record Cluster(
 
   void requireNotLost(long id) {
     if (isLost(id)) {
-      throw new ShardException(Reason.LOST, "shard " + id + " is lost: " + problemOf(id));
+      String state = isUnfinishedCopy(id) ? " does not serve yet: " : " is lost: ";
+      throw new ShardException(Reason.LOST, "shard " + id + state + problemOf(id));
     }
   }
 
@@ -236,7 +247,7 @@ record Cluster(
 
   private String obstacleOf(long id, Placement shard) {
     if (isLost(id) && catalog.inventory(id).configuration().isAnnounced()) {
-      return ShardCopy.isCopy(catalog.inventory(id).configuration().founding())
+      return isUnfinishedCopy(id)
           ? "it is being copied from another shard; if that was interrupted, repeat 'create --from'"
           : "it is being restored from a backup; if that was interrupted, repeat it";
     } else if (isLost(id)) {

@@ -50,6 +50,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> {
 
   final Leftovers leftovers;
   final ReplicaFailures failures;
+  final CopyProgress copies;
 
   private final Cluster cluster;
   private final RaftHost host;
@@ -70,6 +71,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> {
     this.onStart = onStart;
     this.leftovers = new Leftovers(cluster);
     this.failures = new ReplicaFailures(cluster);
+    this.copies = new CopyProgress(cluster);
   }
 
   /** The replica that has started and has not been removed, in whatever state. */
@@ -98,6 +100,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> {
 
   /** Recomputes whether the shard is {@link #serving} and {@link #pending}. */
   void updateServing(long id) {
+    copies.update(id);
     Placement shard = cluster.catalog().shards.get(id);
     Replica<R, M> replica = running.get(id);
     boolean isExpected = shard != null && isExpected(id, shard);
@@ -269,6 +272,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> {
         node -> {
           Replica<R, M> replica = new Replica<>(node, machine);
           running.put(id, replica);
+          copies.onAdvanced(id);
           leftovers.stored.add(id);
           cluster.dispatcher().then(node.terminated(), (none, cause) -> onTerminated.run());
           updateServing(id);

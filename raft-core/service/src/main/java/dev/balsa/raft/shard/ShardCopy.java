@@ -24,12 +24,6 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class ShardCopy {
-  /**
-   * Set in the index of a copy's first founding, and never by {@link Founding#successor}. Without
-   * it, an interrupted copy would look like the interrupted restore of a shard that has served.
-   */
-  private static final long COPY_BIT = 1L << 44;
-
   private final ShardRestore restore;
   private final Cluster cluster;
   private final Catalog catalog;
@@ -48,11 +42,6 @@ final class ShardCopy {
     this.catalog = cluster.catalog();
     this.id = id;
     this.hosts = hosts;
-  }
-
-  /** Whether the shard was created as a copy, and has not been restored or recovered since. */
-  static boolean isCopy(Founding founding) {
-    return Founding.generationOf(founding.index()) > 0 && (founding.index() & COPY_BIT) != 0;
   }
 
   /** See {@link Shards#needsCopy}. */
@@ -123,7 +112,7 @@ final class ShardCopy {
 
   private void requireCopy() {
     Placement shard = catalog.live(id);
-    if (!isCopy(recorded().founding())) {
+    if (!recorded().founding().isCopy()) {
       throw Catalog.invalid(
           "shard %s exists on hosts %s, and is no copy, or was restored or recovered since; choose another id"
               .formatted(id, shard.replicas()));
@@ -142,8 +131,7 @@ final class ShardCopy {
           "the backup is of service %s, and this is service %016x; take a new backup of shard %s"
               .formatted(part.source().serviceText(), cluster.members().originId(), source));
     }
-    Founding next = restore.successor(recorded(), stored, part.index());
-    Founding founding = new Founding(next.id(), next.index() | COPY_BIT);
+    Founding founding = restore.successor(recorded(), stored, part.index()).asCopy();
     long operation = catalog.shards.containsKey(id) ? catalog.known(id).operation() : 0;
     // The catalog refuses this if an earlier attempt has begun to serve meanwhile.
     Change announce = new Change.Restore(id, operation, recorded(), Set.of(), founding, hosts);
@@ -163,10 +151,11 @@ final class ShardCopy {
     return cluster
         .host()
         .restoreGroup(id, backup, source, founding)
+        .thenRun(() -> restore.replicas().copies.onAdvanced(id))
         .exceptionally(
             failure -> {
               throw new OutcomeUnknownException(
-                  "shard %s stays lost until its copy is repeated: %s".formatted(id, failure));
+                  "shard %s does not serve until its copy is repeated: %s".formatted(id, failure));
             });
   }
 

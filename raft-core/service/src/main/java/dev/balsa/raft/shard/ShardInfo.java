@@ -47,7 +47,8 @@ public record ShardInfo(
     DELETED,
     /**
      * No host of the placement has the shard's data. It ends when a replica returns or is
-     * {@linkplain Shards#reinstateReplica reinstated}. Reported from feature level 3.
+     * {@linkplain Shards#reinstateReplica reinstated}. Reported from feature level 3, and also for
+     * an {@linkplain Shards#unfinishedCopies unfinished copy}.
      */
     LOST
   }

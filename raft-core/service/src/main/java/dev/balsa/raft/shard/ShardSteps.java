@@ -138,7 +138,8 @@ final class ShardSteps {
           ? cluster.report(new Change.Joined(id, shard.operation(), node.self().incarnation()))
           : null;
     }
-    if (status.leader() == 0 && !(isTarget && shard.isMoving())) {
+    // A copy has no leader until its first host has loaded it.
+    if (status.leader() == 0 && !(isTarget && shard.isMoving()) && !cluster.isUnfinishedCopy(id)) {
       throw new IllegalStateException(
           "the shard has no leader; it needs a quorum of working replicas");
     }

@@ -235,6 +235,16 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
   }
 
   /**
+   * The shards that {@link #createFrom} has begun and that have never served, as far as this host's
+   * copy of the catalog knows. Their phase is {@code LOST}, but no data is at risk. Each has the
+   * time since this host saw it advance: an attempt began, or this host stored or loaded it. Does
+   * not block; for any thread.
+   */
+  public Map<Long, Duration> unfinishedCopies() {
+    return replicas.copies.idleTimes();
+  }
+
+  /**
    * Creates a shard with a voting replica on each of these hosts, of which a majority must be
    * reachable. Completes when it serves. If it is still blocked after two request timeouts, the
    * outcome is unknown and the creation continues.

@@ -7,8 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.backup.GroupImage;
+import dev.balsa.raft.diagnosis.Diagnosis;
+import dev.balsa.raft.diagnosis.HostReport;
+import dev.balsa.raft.diagnosis.Problem;
+import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.TestCluster;
@@ -17,8 +22,11 @@ import dev.balsa.raft.shard.ShardException.Reason;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -219,6 +227,123 @@ class ShardCopyTest {
 
     assertThat(hosts.await(copy(2, backup))).isTrue();
     assertTotal(5);
+  }
+
+  private List<HostReport> reports() {
+    return hosts.running.keySet().stream().map(id -> sent(HostReport.of(hosts.on(id)))).toList();
+  }
+
+  private static HostReport sent(HostReport report) {
+    try {
+      return HostReport.decode(report.encode());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private List<Problem> problems() {
+    return Diagnosis.of(reports(), List.of()).problems();
+  }
+
+  private void connectAll() {
+    for (long from : hosts.running.keySet()) {
+      hosts.running.keySet().stream()
+          .filter(to -> to != from)
+          .forEach(to -> hosts.connect(from, to));
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1", "3"})
+  void aHealthyCopyNeedsNoOperatorAtAnyStep(int replicas) throws IOException {
+    Backup backup = begin();
+    connectAll();
+    Set<ProblemKind> seen = EnumSet.noneOf(ProblemKind.class);
+    var call = hosts.on(4).createFrom(COPY, replicas == 1 ? Set.of(4L) : TARGETS, backup, SHARD);
+    hosts.runUntil(
+        () -> {
+          problems().forEach(problem -> seen.add(problem.kind()));
+          return call.isDone();
+        });
+
+    assertThat(seen)
+        .contains(ProblemKind.COPYING)
+        .allMatch(kind -> kind.severity() == ProblemKind.Severity.NOTICE);
+    hosts.run(2_000);
+    assertThat(problems()).isEmpty();
+  }
+
+  private void interruptCopy(Backup backup) {
+    long earlier = hosts.on(1).cluster.catalog().inventory(COPY).configuration().id().index();
+    var unused = copy(4, backup);
+    hosts.runUntil(
+        () -> hosts.on(1).cluster.catalog().inventory(COPY).configuration().id().index() > earlier);
+    hosts.restart(4);
+    hosts.run(5_000);
+    connectAll();
+  }
+
+  @Test
+  void aCopyThatDoesNotAdvanceIsANoticeAndAfterFiveMinutesAWarning() throws IOException {
+    Backup backup = begin();
+    interruptCopy(backup);
+    try (CapturedLog log = new CapturedLog()) {
+      hosts.run(20_000);
+      assertThat(log.text()).doesNotContain("WARN");
+    }
+    assertThat(problems())
+        .singleElement()
+        .returns(ProblemKind.COPYING, Problem::kind)
+        .returns(List.of(), Problem::alternatives)
+        .extracting(problem -> problem.next().text())
+        .isEqualTo(
+            "if no tool is running, repeat 'balsa-admin create 8 --from SOURCE' for hosts 2, 3 and 4");
+    assertThat(Diagnosis.toleratedFailures(reports())).isOne();
+
+    passMinutes(4);
+    assertThat(problems()).map(Problem::kind).containsExactly(ProblemKind.COPYING);
+    passMinutes(1);
+    assertThat(problems()).map(Problem::kind).containsExactly(ProblemKind.COPY_STALLED);
+    assertThat(ProblemKind.COPY_STALLED.severity()).isEqualTo(ProblemKind.Severity.WARNING);
+
+    interruptCopy(backup);
+    assertThat(hosts.on(1).unfinishedCopies().get(COPY)).isLessThan(Duration.ofMinutes(1));
+    assertThat(problems()).map(Problem::kind).containsExactly(ProblemKind.COPYING);
+    hosts.await(hosts.on(1).delete(COPY));
+    assertThat(hosts.on(1).unfinishedCopies()).isEmpty();
+  }
+
+  private void passMinutes(long minutes) {
+    hosts
+        .running
+        .keySet()
+        .forEach(id -> hosts.monotonicErrors.merge(id, minutes * 60_000, Long::sum));
+  }
+
+  @Test
+  void theHostThatStoresACopySeesItAdvance() throws IOException {
+    var unused = copy(4, begin());
+    hosts.runUntil(() -> hosts.on(4).unfinishedCopies().containsKey(COPY));
+    hosts.step();
+    hosts.monotonicErrors.put(4L, 1_000L);
+
+    hosts.runUntil(() -> hosts.running.get(4L).find(COPY).isPresent());
+    assertThat(hosts.on(4).unfinishedCopies().get(COPY)).isLessThan(Duration.ofSeconds(1));
+  }
+
+  @Test
+  void aCopyThatHasServedIsLostLikeAnyShard() throws IOException {
+    Backup backup = begin();
+    hosts.await(hosts.on(4).createFrom(COPY, Set.of(4L), backup, SHARD));
+    Backup own = backUp(4, COPY);
+    hosts.replaceDisk(4);
+    connectAll();
+    assertThat(problems()).map(Problem::kind).containsExactly(ProblemKind.SHARD_LOST);
+
+    var unused = hosts.on(4).restore(COPY, own, Set.of());
+    hosts.runUntil(this::isAnnounced);
+    assertThat(problems()).map(Problem::kind).containsExactly(ProblemKind.SHARD_LOST);
+    assertThat(hosts.on(1).unfinishedCopies()).isEmpty();
   }
 
   @Test

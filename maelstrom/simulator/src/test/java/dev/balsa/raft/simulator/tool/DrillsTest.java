@@ -10,6 +10,8 @@ import dev.balsa.raft.simulator.ShardedSimulation;
 import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.Marks;
 import dev.balsa.raft.simulator.nemesis.FaultKind;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -44,6 +46,9 @@ class DrillsTest {
     undrilled.remove("problem-" + ProblemKind.MIXED_PROGRAMS);
     // The simulator has one thread, so nothing runs while a state machine is inside a call.
     undrilled.remove("problem-" + ProblemKind.GROUP_BLOCKED);
+    // The simulated operator repeats a copy by itself. ShardCopyTest checks the diagnosis.
+    undrilled.remove("problem-" + ProblemKind.COPYING);
+    undrilled.remove("problem-" + ProblemKind.COPY_STALLED);
     for (int i = 0; i < drills.size(); i++) {
       // The later drills get even seeds, which have databases.
       long seed = i < 11 ? i + 1L : 2;
@@ -64,6 +69,16 @@ class DrillsTest {
       undrilled.removeAll(run(FaultKind.LOST_QUORUM, seed).marks());
     }
     assertThat(undrilled).isEmpty();
+  }
+
+  /** The host crashes between the installation and the shard's first report to the catalog. */
+  @Test
+  void aRepeatedRestoreSetsAsideTheDatabaseOfTheInterruptedOne() {
+    StringWriter output = new StringWriter();
+    PrintWriter out = new PrintWriter(output, true);
+    String[] arguments = {"--seed", "916221434156", "--profile", "shard-drills"};
+
+    assertThat(Simulate.run(out, out, arguments)).as("%s", output).isZero();
   }
 
   @Test

@@ -276,7 +276,7 @@ public final class GroupFeatures<R> {
             replacement,
             new ZonePublisher(context, loop, requests),
             pin,
-            new WaitReport(context, loop, core, gate.warnings()),
+            new WaitReport(context, loop, core, gate.warnings(), peers.successors()),
             placement,
             new FoundingLevel(context, peers, core, status.last(), machine.durable() != null),
             new ParkedReads(context, loop, core, applier.reads()),

@@ -88,6 +88,12 @@ public final class Successors {
     }
   }
 
+  /** Whether the catalog records this shard as a copy of another. */
+  public boolean isCopy(long shard) {
+    FoundingNote note = recorded.get(shard);
+    return note != null && note.founding().isCopy();
+  }
+
   /** Whether a replica that starts with this founding has to be fenced. */
   public boolean onStart(long group, Founding own) {
     FoundingNote note = early.remove(group);

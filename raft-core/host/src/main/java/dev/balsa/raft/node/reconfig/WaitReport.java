@@ -9,6 +9,7 @@ import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.peers.PeerGroup;
 import dev.balsa.raft.node.peers.RefusalLog;
+import dev.balsa.raft.node.peers.Successors;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
@@ -27,10 +28,13 @@ public final class WaitReport implements GroupPart {
   private final PeerGroup group;
   private final GroupCore core;
   private final RefusalLog log;
+  private final Successors successors;
   private long since;
   private long reportAt = NEVER;
 
-  public WaitReport(HostContext context, PeerGroup group, GroupCore core, RefusalLog log) {
+  public WaitReport(
+      HostContext context, PeerGroup group, GroupCore core, RefusalLog log, Successors successors) {
+    this.successors = successors;
     this.context = context;
     this.group = group;
     this.core = core;
@@ -63,6 +67,10 @@ public final class WaitReport implements GroupPart {
   public void onTick(long now) {
     if (now >= reportAt) {
       reportAt = now + (now - since);
+      // A copy admits its other hosts once it is loaded. Shards reports it if that goes wrong.
+      if (core.status().membership().members().isEmpty() && successors.isCopy(group.id())) {
+        return;
+      }
       log.warn(
           "member {}: group {} has waited {} ms {}",
           MemberId.text(context.identity.member().id()),
