@@ -6,6 +6,7 @@ import static dev.balsa.examples.locks.DeployedLocks.page;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * goes on after errors. A function stands in for the tool; {@link DividingPageTest} has the real
  * one.
  */
+@Tag("slow")
 @EnabledOnOs({OS.LINUX, OS.MAC})
 class DividingStepsTest {
   private static final String TOOL =
