@@ -24,7 +24,12 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class Problems {
   private static final Set<ProblemKind> OUTAGES =
-      Set.of(ProblemKind.NO_QUORUM, ProblemKind.EMPTIED_HOSTS, ProblemKind.GROUP_HALTED, ProblemKind.COPY_STALLED, ProblemKind.COPYING);
+      Set.of(
+          ProblemKind.NO_QUORUM,
+          ProblemKind.EMPTIED_HOSTS,
+          ProblemKind.GROUP_HALTED,
+          ProblemKind.COPY_STALLED,
+          ProblemKind.COPYING);
 
   private Problems() {}
 

@@ -260,11 +260,14 @@ class ShardCopyTest {
     connectAll();
     Set<ProblemKind> seen = EnumSet.noneOf(ProblemKind.class);
     var call = hosts.on(4).createFrom(COPY, replicas == 1 ? Set.of(4L) : TARGETS, backup, SHARD);
-    hosts.runUntil(
-        () -> {
-          problems().forEach(problem -> seen.add(problem.kind()));
-          return call.isDone();
-        });
+    try (CapturedLog log = new CapturedLog()) {
+      hosts.runUntil(
+          () -> {
+            problems().forEach(problem -> seen.add(problem.kind()));
+            return call.isDone();
+          });
+      assertThat(log.text()).doesNotContain("WARN");
+    }
 
     assertThat(seen)
         .contains(ProblemKind.COPYING)

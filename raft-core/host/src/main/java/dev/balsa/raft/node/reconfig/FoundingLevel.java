@@ -179,7 +179,10 @@ public final class FoundingLevel implements GroupPart {
       recordLevel(recorded);
       isFounding |= recorded.isLevelPending(); // a member that joins may become the leader
     }
-    if (isBehind(status) && context.state.reportedOldLevel.compareAndSet(false, true)) {
+    // A copy begins at level 3, and Shards raises it to the level of the catalog.
+    if (isBehind(status)
+        && !status.membership().founding().isCopy()
+        && context.state.reportedOldLevel.compareAndSet(false, true)) {
       LOG.warn(
           "member {}: group {} runs at feature level {}, below level {}, and so lacks {}. Upgrade and start all members; then, unless a rollback is planned, call raiseFeatureLevel() or run 'balsa-admin raise-level' or 'balsa-kv feature-level raise'. The metric groups_below_feature_level counts such groups",
           status.self(),
