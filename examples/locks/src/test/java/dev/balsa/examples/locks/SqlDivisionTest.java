@@ -141,7 +141,10 @@ class SqlDivisionTest {
     String foreign = LOCKS.get((LOCKS.indexOf(lock) + 1) % PARTS);
     String owner = "owner of " + foreign;
     for (Command command :
-        List.of(new Acquire("zoe", foreign, 1), new Renew(owner, foreign), new Release(owner, foreign))) {
+        List.of(
+            new Acquire("zoe", foreign, 1),
+            new Renew(owner, foreign),
+            new Release(owner, foreign))) {
       assertThat(rejection(propose(shard, command))).isEqualTo("wrong-shard");
     }
     assertThat(rejection(hosts.get(1L).read(shard, locks -> locks.holder(foreign))))

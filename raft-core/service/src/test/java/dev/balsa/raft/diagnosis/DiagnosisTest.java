@@ -417,6 +417,7 @@ class DiagnosisTest {
         out.writeInt(0);
         out.writeInt(0);
         out.writeInt(0);
+        out.writeInt(0);
         out.writeUTF("a later section");
       }
     }
