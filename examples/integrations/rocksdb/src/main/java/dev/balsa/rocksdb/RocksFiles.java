@@ -98,8 +98,7 @@ final class RocksFiles {
   /** Replaces what is in {@code directory} by the checkpoint's files, durably. */
   static void replace(Path directory, Path checkpoint) throws IOException {
     // CURRENT goes first and comes last, so that half of a database never opens.
-    Files.deleteIfExists(directory.resolve(CURRENT));
-    deleteContents(directory);
+    delete(directory);
     for (Path file : filesIn(checkpoint)) {
       if (!file.endsWith(CURRENT)) {
         copy(file, directory);
@@ -107,6 +106,12 @@ final class RocksFiles {
     }
     copy(checkpoint.resolve(CURRENT), directory);
     DataFiles.syncDirectory(directory);
+  }
+
+  /** Deletes the database in {@code directory}, beginning with CURRENT. */
+  static void delete(Path directory) throws IOException {
+    Files.deleteIfExists(directory.resolve(CURRENT));
+    deleteContents(directory);
   }
 
   private static void copy(Path file, Path directory) throws IOException {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.balsa.raft.service.Checked;
 import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.service.Timed;
 import dev.balsa.raft.service.TypedDurableStateMachine;
 import dev.balsa.raft.service.Versioned;
@@ -40,7 +41,7 @@ import org.slf4j.LoggerFactory;
 /**
  * A typed state machine that keeps its state in RocksDB. A subclass implements {@code apply} with
  * {@link #get}, {@link #scan}, {@link #put} and {@link #delete}. It may implement {@link Timed} and
- * {@link Versioned}.
+ * {@link Versioned}. To succeed a machine on the heap, override {@link #importState}.
  *
  * <p>The writes of many batches gather on the heap (above 8 MiB, in native memory), where reads see
  * them, and are stored in one atomic write with the applied index and the sessions. A subclass that
@@ -460,6 +461,36 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
       isHalfInstalled = false;
     } catch (RocksDBException e) {
       throw RocksFailures.classify(directory, e);
+    }
+  }
+
+  @Override
+  protected void aroundImport(Migration.Action writes) throws Exception {
+    if (importsState()) {
+      try {
+        deleteAllInPendingWrite();
+      } catch (RocksDBException | IllegalStateException e) {
+        LOG.warn("{}: cannot read the database, which the snapshot replaces", directory, e);
+        closeDatabase();
+        RocksFiles.delete(directory);
+        isHalfInstalled = false;
+        openFiles();
+      }
+    }
+    writes.run();
+  }
+
+  /** The import is then one atomic write, also over a database from before a rollback. */
+  private void deleteAllInPendingWrite() throws RocksDBException {
+    discardPending();
+    try (ReadOptions ordered = inOrder();
+        RocksIterator row = database().newIterator(ordered)) {
+      for (row.seekToFirst(); row.isValid(); row.next()) {
+        if (!Arrays.equals(row.key(), OWNER)) {
+          pending.put(row.key(), null);
+        }
+      }
+      row.status();
     }
   }
 

@@ -81,6 +81,11 @@ public final class ManualCluster<R> implements AutoCloseable {
     logs.put(id, logs.get(id).reopen());
   }
 
+  /** Lets a member start again after a start that has failed. */
+  public void reopenLog(long id) {
+    logs.put(id, logs.get(id).reopen());
+  }
+
   /** Returns what stops all members and restores today's logs. They then start with repair on. */
   public Runnable backUpLogs() {
     Map<Long, MemoryLogEngine> backups = new TreeMap<>();

@@ -118,6 +118,11 @@ final class Checks implements CheckControl, BindingState {
                   if (binding != null) {
                     out.writeInt(StateHasher.FORMAT);
                   }
+                  // During a move, a heap machine that is Checked describes its state differently.
+                  if (machine instanceof TypedDurableStateMachine<?, ?> durable
+                      && durable.succeedsHeap()) {
+                    out.writeBoolean(true);
+                  }
                 }));
     // The header has the count and the checksum of all rows, so they need not be copied.
     long sessions = hash(machine.table.rows.header());

@@ -2,10 +2,10 @@
 package dev.balsa.raft.service;
 
 import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.service.snapshot.SnapshotMode;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineContext;
 import dev.balsa.raft.spi.MachineControl;
-import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -127,8 +127,77 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
   }
 
   /**
+   * Writes the state of the {@link TypedStateMachine} that this machine succeeds into the database.
+   * Override it in a {@code JdbcMachine} or {@code RocksMachine} to move a service off the heap;
+   * see docs/3-build/heap-to-database.md. The default refuses.
+   *
+   * <p>The database is empty, apart from what its schema creates. Write as in {@code apply}. Balsa
+   * adds the sessions, idempotency keys, time, version, settings and index, and commits all at
+   * once. After an exception or a crash, the next start imports again.
+   *
+   * <p>Each member imports a snapshot of another index. So write exactly what {@code apply} would
+   * have left for this state, and nothing that depends on the moment of the import, such as {@code
+   * now()} or a row counter.
+   *
+   * <p><b>Threads.</b> Called as {@code apply} is, with no other call running.
+   *
+   * @param state to be read to its end, with the old machine's state codec
+   */
+  protected void importState(DataInputStream state) throws Exception {
+    throw new IOException("override importState, and do not call the inherited method");
+  }
+
+  /**
+   * Whether an import uses {@link #importState}: the subclass overrides it, and not {@link
+   * #importDatabase}. For a base class for a database; safe on any thread.
+   */
+  protected final boolean importsState() {
+    return overrides("importState", DataInputStream.class) && !importsDatabase();
+  }
+
+  private boolean importsDatabase() {
+    return overrides("importDatabase", DataInputStream.class, Map.class, long.class);
+  }
+
+  /** Whether other members may still keep the state on the heap. */
+  final boolean succeedsHeap() {
+    return importsState() || importsDatabase();
+  }
+
+  private boolean overrides(String method, Class<?>... parameters) {
+    for (Class<?> type = getClass();
+        type != null && type != TypedDurableStateMachine.class;
+        type = type.getSuperclass()) {
+      try {
+        var unused = type.getDeclaredMethod(method, parameters);
+        return true;
+      } catch (NoSuchMethodException | LinkageError e) {
+        // Reflection fails if another method names a class that is absent, which is legal.
+        LOG.trace("{} has no usable {}", type, method, e);
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Runs {@link #importState} or {@link #importDatabase} by calling {@code writes}. A base class
+   * for a database overrides this to support the former: if {@link #importsState}, it first removes
+   * all data and session rows, so that a crash cannot leave an index without its data. Balsa then
+   * adds the session rows, commits, and waits for a flush.
+   */
+  protected void aroundImport(Migration.Action writes) throws Exception {
+    if (importsState()) {
+      throw new IOException(
+          "importState needs a base class that empties the database; extend JdbcMachine or RocksMachine, or override aroundImport");
+    }
+    writes.run();
+  }
+
+  /**
    * As {@link DurableStateMachine#importSnapshot}, for a service that migrates from a {@link
-   * TypedStateMachine}. The default refuses, and changes nothing.
+   * TypedStateMachine}. It must store the state, the session rows and the index, and flush them.
+   * Prefer {@link #importState}, which leaves all but the state to Balsa. The default refuses, and
+   * changes nothing.
    *
    * @param state to be read with the old machine's state codec
    * @param sessionRows replace the stored ones, before {@code index} is stored
@@ -136,22 +205,30 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
   protected void importDatabase(DataInputStream state, Map<byte[], byte[]> sessionRows, long index)
       throws Exception {
     throw new IOException(
-        "the snapshot at index %s was written by an in-memory state machine; run the same kind on every member, or override importDatabase to migrate"
+        "the snapshot at index %s was written by an in-memory state machine; run the same kind on every member, or override importState (on a database of your own, importDatabase) to migrate"
             .formatted(index));
   }
 
   @Override
   public final void importSnapshot(InputStream snapshot, long index) throws IOException {
-    DataInputStream in = new DataInputStream(new BufferedInputStream(snapshot));
+    DataInputStream in = Streams.buffered(snapshot);
     NavigableMap<byte[], byte[]> rows = SessionRows.newMap();
     TypedStateMachine.readSessions(in, rows::put);
     SessionRows imported = SessionRows.load(rows::forEach);
+    Thread outer = control.enter(); // so that SQL libraries may use the connection
     try {
       control.load(imported);
       control.settings.onState();
+      control.calls++;
       replace(
           () -> {
-            importDatabase(in, rows, index);
+            if (importsState()) {
+              importWithState(in, rows, index);
+              control.load(imported); // the database that was replaced may have had other steps
+            } else {
+              aroundImport(() -> readingSnapshot(() -> importDatabase(in, rows, index)));
+              requireImported(imported, index);
+            }
             return index;
           });
       table.restore(imported);
@@ -160,7 +237,63 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
       witness(index);
     } catch (Exception e) {
       throw asIoException(e);
+    } finally {
+      control.caller = outer;
     }
+  }
+
+  private void importWithState(DataInputStream in, Map<byte[], byte[]> rows, long index)
+      throws Exception {
+    aroundImport(
+        () -> {
+          readingSnapshot(() -> importState(in));
+          // A codec that is not the old machine's can return a part of the state without an error.
+          if (in.read() >= 0) {
+            throw new IOException(
+                "importState has not read all of the snapshot at index %s; decode it with the old machine's state codec"
+                    .formatted(index));
+          }
+        });
+    for (Map.Entry<byte[], byte[]> row : rows.entrySet()) {
+      putSessionRow(row.getKey(), row.getValue());
+    }
+    commit(index);
+    flush().toCompletableFuture().get();
+  }
+
+  /** Derived codecs then decode as they do for {@link TypedStateMachine#restoreState}. */
+  private static void readingSnapshot(Migration.Action reader) throws IOException {
+    SnapshotMode.read(
+        () -> {
+          try {
+            reader.run();
+            return true;
+          } catch (Exception e) {
+            throw asIoException(e);
+          }
+        });
+  }
+
+  /** Refuses an {@link #importDatabase} that has left out the session rows or the index. */
+  private void requireImported(SessionRows imported, long index) throws Exception {
+    NavigableMap<byte[], byte[]> stored = SessionRows.newMap();
+    readSessionRows(stored::put);
+    boolean hasSessions = Arrays.equals(stored.get(SessionRows.HEADER), imported.storedHeader());
+    if (hasSessions && !stored.isEmpty()) {
+      return;
+    }
+    boolean hasIndex = flush().toCompletableFuture().getNow(index) == index;
+    if (hasSessions && hasIndex) {
+      return;
+    }
+    if (hasIndex) {
+      // Otherwise the next start would skip the import, and retried commands would run twice.
+      commit(0);
+      var unused = flush();
+    }
+    throw new IOException(
+        "after importDatabase, the session rows and the index %s cannot be read back. In a JdbcMachine or RocksMachine, override importState in its place, and write only your own data there. Otherwise store and commit both"
+            .formatted(index));
   }
 
   @Override
