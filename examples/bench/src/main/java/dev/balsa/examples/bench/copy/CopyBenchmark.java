@@ -143,8 +143,8 @@ public final class CopyBenchmark {
     Step restore =
         () -> {
           cluster.admin("restore", backup.toString(), "--shard", "1", "--replace", "--yes");
-          // The tool returns when one replica serves, and this waits until all three vote.
-          resize(cluster, "1,2,3");
+          // The tool returns when one replica serves.
+          cluster.awaitReplicas(SHARD);
         };
     try (SteadyWriter writer = new SteadyWriter(client, NEIGHBOR)) {
       measure("restore --shard", cluster, restore);

@@ -74,6 +74,13 @@ final class CopyCluster implements AutoCloseable {
     Questions.await("shard " + shard, () -> hosts.get(0).ask("create", shard, 1, 2, 3) == 1);
   }
 
+  /** Returns when hosts 1 to 3 have the shard's current state. */
+  void awaitReplicas(long shard) throws IOException, InterruptedException {
+    for (MemberJvm host : hosts.subList(0, 3)) {
+      Questions.await("the replicas of shard " + shard, () -> host.ask("serves", shard) == 1);
+    }
+  }
+
   RemoteClient<Rows.Command, Long, String, Long> newClient() throws IOException {
     return RemoteClient.builder(addresses.toArray(String[]::new))
         .tls(

@@ -33,8 +33,15 @@ final class CopyHost implements Questions.Handler {
     return switch (name) {
       case "is-ready" -> server.isReady() ? 1 : 0;
       case "create" -> create(numbers);
+      case "serves" -> serves(numbers[0]);
       default -> throw new IllegalArgumentException("unknown question: " + name);
     };
+  }
+
+  /** Returns 1 if this host's replica has answered a linearizable read. */
+  private long serves(long shard) {
+    var read = server.shards().read(shard, rows -> true);
+    return read.handle((any, failure) -> failure == null ? 1 : 0).join();
   }
 
   /** Takes the shard's id and then its hosts. Returns 1 if the shard exists. */
