@@ -51,6 +51,10 @@ abstract class SqlMoveContract extends MoveContract {
       return duplicate();
     }
 
+    boolean areStepsRecorded() {
+      return !groupSettings().schemaSteps().isEmpty();
+    }
+
     void add(String name) {
       update("INSERT INTO names (name) VALUES (?)", name);
     }
@@ -138,17 +142,34 @@ abstract class SqlMoveContract extends MoveContract {
     assertThat(namesOn(3)).isEqualTo("amy,max,zoe");
   }
 
+  /** Has a constraint that the heap machine lacks, and passes its violation on. */
+  private Moved stricter() {
+    return new Moved(table(", CONSTRAINT short CHECK (LENGTH(name) < 5)")) {
+      @Override
+      RejectedException onViolation(RejectedException violation) {
+        return violation;
+      }
+    };
+  }
+
+  @Test
+  void theDatabaseRejectsCommandsOnceAllMembersHaveMoved() throws Exception {
+    found();
+    for (long id = 3; id >= 1; id--) {
+      move(id, stricter());
+    }
+    Moved last = stricter();
+    move(3, last);
+    cluster.runUntil(last::areStepsRecorded);
+    assertThatThrownBy(() -> call(3, "long", "+alexander").value())
+        .hasMessageContaining("CONSTRAINT_VIOLATED");
+    assertThat(namesOn(3)).isEqualTo("amy,max,zoe");
+  }
+
   @Test
   void aRejectionByTheDatabaseHaltsAMemberWhileOthersAreOnTheHeap() throws Exception {
     found();
-    Moved stricter =
-        new Moved(table(", CONSTRAINT short CHECK (LENGTH(name) < 5)")) {
-          @Override
-          RejectedException onViolation(RejectedException violation) {
-            return violation;
-          }
-        };
-    move(3, stricter);
+    move(3, stricter());
     namesOn(3);
     long index = call(1, "long", "+alexander").index();
     cluster.runUntil(() -> cluster.node(3).haltedEntry().isPresent());

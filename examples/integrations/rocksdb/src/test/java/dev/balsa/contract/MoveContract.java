@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * The move from the heap, on every database. The state is a set of names. The command {@code +x}
  * adds one or is rejected as a duplicate, {@code -x} removes one, and both return the names.
  */
+@Tag("slow")
 public abstract class MoveContract {
   public record State(SortedSet<String> names) {}
 
