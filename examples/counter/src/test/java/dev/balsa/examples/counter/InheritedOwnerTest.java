@@ -2,6 +2,7 @@
 package dev.balsa.examples.counter;
 
 import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -50,7 +51,8 @@ class InheritedOwnerTest {
   private ManualShards cluster;
   private final Map<Long, Shards<Long, Long, Sum>> hosts = new TreeMap<>();
 
-  record Database(String owner, long index, long sum, Map<String, byte[]> rows) {}
+  /** The byte behind the owner looks like a further digit of its group. */
+  record Database(String owner, byte digit, long index, long sum, Map<String, byte[]> rows) {}
 
   /** Checks and replaces its owner only when it opens, so a checkpoint passes the old one on. */
   private static final class Sum extends TypedDurableStateMachine<Long, Long> {
@@ -87,7 +89,7 @@ class InheritedOwnerTest {
     }
 
     private void save(Path to) throws IOException {
-      Files.write(to, CODEC.encode(new Database(owner, storedIndex, sum, rows)));
+      Files.write(to, CODEC.encode(new Database(owner, (byte) '2', storedIndex, sum, rows)));
     }
 
     @Override
@@ -198,6 +200,23 @@ class InheritedOwnerTest {
       cluster.await(hosts.get(1L).move(2, 2, 3));
       assertOpensOnlyItsOwn(3, 2);
       assertOpensOnlyItsOwn(1, 2);
+    }
+  }
+
+  @Test
+  void aCopyWhoseIdBeginsWithItsSources() throws IOException {
+    try (ManualShards shards = new ManualShards(root)) {
+      cluster = shards;
+      LongStream.rangeClosed(1, 3).forEach(this::startHost);
+      var first = hosts.get(1L);
+      cluster.await(first.create(1, Set.of(1L)));
+      cluster.await(first.create(9, Set.of(1L)));
+      cluster.await(first.client(1).execute(5L));
+
+      cluster.await(first.createFrom(12, Set.of(1L, 2L), backUp(1), 1));
+      assertThat(Files.readString(databaseOf(1, 12), ISO_8859_1)).contains("group 12");
+      assertOpensOnlyItsOwn(2, 12);
+      assertOpensOnlyItsOwn(1, 12);
     }
   }
 

@@ -34,6 +34,10 @@ record InheritedOwner(Path file) {
   private static final int FIRST_LINE_BYTES = 256;
 
   private static final Pattern OWNER = Pattern.compile("cluster [0-9a-f]{1,16} group \\d{1,20}");
+
+  /** Cluster ids are hashes or random, so one in 2^32 is this short. */
+  private static final Pattern SHORT_ID = Pattern.compile("cluster \\w{1,8} ");
+
   private static final int MAX_OWNER_BYTES = 64;
 
   /** A database has had few owners. More matches are the application's data. */
@@ -45,7 +49,7 @@ record InheritedOwner(Path file) {
     MachineDirectory.write(file, ANY);
   }
 
-  void afterInstall(Path checkpoint) throws IOException {
+  void afterInstall(Path checkpoint, boolean isCopy, String identity) throws IOException {
     if (!ANY.equals(MachineDirectory.read(file))) {
       return;
     }
@@ -53,10 +57,22 @@ record InheritedOwner(Path file) {
     for (Path data : FileTrees.files(checkpoint).values()) {
       search(data, candidates);
     }
-    if (!candidates.isEmpty() && candidates.size() <= MAX_CANDIDATES) {
+    if (candidates.size() <= MAX_CANDIDATES
+        && candidates.stream().anyMatch(each -> isPlausible(each, identity))) {
+      if (isCopy) {
+        // In a copy of shard 1, "group 12" may be the source and a byte that looks like a digit.
+        List.copyOf(candidates)
+            .forEach(each -> candidates.add(each.substring(0, each.length() - 1)));
+      }
       String firstLine = ANY + " ".repeat(FIRST_LINE_BYTES);
       MachineDirectory.write(file, firstLine + "\n" + String.join("\n", candidates));
     }
+  }
+
+  /** Text such as "cluster 7 group 3" is data, and does not show that owners are legible. */
+  private static boolean isPlausible(String candidate, String identity) {
+    Matcher shortId = SHORT_ID.matcher(candidate);
+    return !shortId.lookingAt() || identity.startsWith(shortId.group());
   }
 
   private static void search(Path data, Set<String> candidates) throws IOException {
@@ -89,7 +105,7 @@ record InheritedOwner(Path file) {
     return true;
   }
 
-  /** The bytes behind an owner may happen to be digits, but hardly those of this group's id. */
+  /** The bytes behind an owner may happen to be digits, so a prefix of another id matches too. */
   private static boolean matches(String found, String stored, long group) {
     return found.endsWith(" " + Long.toUnsignedString(group))
         ? found.equals(stored)

@@ -9,6 +9,7 @@ import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineControl;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -119,7 +120,10 @@ final class Installer {
       throw e;
     }
     if (mayInherit) {
-      files.inheritedOwner().afterInstall(files.of(Stage.INSTALLING, index));
+      // Every index of a copy carries the mark of its founding.
+      boolean isCopy = new Founding(1, index).isCopy();
+      String identity = Objects.requireNonNullElse(files.identity(), "");
+      files.inheritedOwner().afterInstall(files.of(Stage.INSTALLING, index), isCopy, identity);
     }
     onReplaced();
     // Those that have failed go first, or a restart would install one of them.

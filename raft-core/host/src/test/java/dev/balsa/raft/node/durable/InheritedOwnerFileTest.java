@@ -15,12 +15,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 class InheritedOwnerFileTest {
   private static final long GROUP = 12;
-  private static final String SOURCE = "cluster 4d group 1";
-  private static final String OTHER = "cluster 4d group 9";
+  private static final String SOURCE = "cluster 4d0123456789 group 1";
+  private static final String OTHER = "cluster 4d0123456789 group 9";
+  private static final String OLDER = "cluster 123456789a group 5";
 
   @TempDir Path root;
   private MachineDirectory files;
   private InheritedOwner inherited;
+  private boolean isCopy;
 
   @BeforeEach
   void createDirectory() throws IOException {
@@ -37,7 +39,7 @@ class InheritedOwnerFileTest {
   private void finishInstall(String content) throws IOException {
     Path checkpoint = root.resolve("checkpoint");
     Files.writeString(Files.createDirectories(checkpoint.resolve("sub")).resolve("db"), content);
-    inherited.afterInstall(checkpoint);
+    inherited.afterInstall(checkpoint, isCopy, "cluster abc group 12 member 1");
   }
 
   private boolean accepts(String owner) throws IOException {
@@ -48,19 +50,33 @@ class InheritedOwnerFileTest {
   void anOwnerIsFoundAcrossChunksAndBeforeDigits() throws IOException {
     for (int cut = 0; cut <= SOURCE.length(); cut += 6) {
       install(
-          "cluster 1 group 5" + "x".repeat(InheritedOwner.CHUNK_BYTES - 17 - cut) + SOURCE + "77");
+          OLDER + "x".repeat(InheritedOwner.CHUNK_BYTES - OLDER.length() - cut) + SOURCE + "77");
       assertThat(accepts(OTHER)).isFalse();
       assertThat(accepts(SOURCE)).isTrue();
-      assertThat(accepts("cluster 1 group 5")).as("a second owner").isFalse();
+      assertThat(accepts(OLDER)).as("a second owner").isFalse();
       assertThat(accepts(SOURCE)).isTrue();
     }
   }
 
   @Test
   void aPrefixOfThisGroupsIdIsAnotherGroup() throws IOException {
-    install("cluster 4d group 12");
+    install("cluster 4d0123456789 group 12");
     assertThat(accepts(SOURCE)).isFalse();
-    assertThat(accepts("cluster 4d group 12")).isTrue();
+    assertThat(accepts("cluster 4d0123456789 group 12")).isTrue();
+  }
+
+  @Test
+  void aCopyAcceptsItsSourceWhateverByteFollowsIt() throws IOException {
+    isCopy = true;
+    install(SOURCE + "2");
+    assertThat(accepts(OTHER)).isFalse();
+    assertThat(accepts(SOURCE)).isTrue();
+  }
+
+  @Test
+  void applicationDataDoesNotDisplaceAnOwnerThatIsNotLegible() throws IOException {
+    install("compressed, but for a job of cluster 7 group 3");
+    assertThat(accepts(SOURCE)).isTrue();
   }
 
   @Test
@@ -76,9 +92,9 @@ class InheritedOwnerFileTest {
     LogIdentity log = new LogIdentity(0xabc, new MemberId(1, 100), 1);
     MachineBinding binding = new MachineBinding(log, GROUP, files, false);
     binding.bind(0);
-    binding.checkDirectory(Set.of(0x4dL));
+    binding.checkDirectory(Set.of(0x4d0123456789L));
     inherited.beforeInstall();
-    binding.checkOwner("cluster 4d group 12");
+    binding.checkOwner("cluster 4d0123456789 group 12");
     finishInstall("compressed");
     assertThat(accepts(OTHER)).isFalse();
   }
