@@ -106,6 +106,10 @@ final class ClientWatches {
       return;
     }
     progress.connection = connection;
+    // A parked watch would wait for a change of the wrong answer, and be refused only then.
+    if (call.mayPark() && connection.mayMisread(call)) {
+      call.request.setWatch(call.request.getWatch().toBuilder().setTimeoutMillis(0));
+    }
     if (call.mayPark()) {
       unparked.remove(call);
     }

@@ -96,6 +96,12 @@ final class Connection implements StreamObserver<ResponseBatch> {
   /** 0 until the server's first message. */
   private int maxMessageBytes;
 
+  /**
+   * The server's records, if they differ from the client's. Null until the server has described
+   * them, or has answered a query without doing so.
+   */
+  private @Nullable QueryShapes serverShapes;
+
   private long lastId;
   private long sentBytes;
   private long receivedNanos = startNanos;
@@ -234,6 +240,10 @@ final class Connection implements StreamObserver<ResponseBatch> {
     if (batch.getHostsCount() > 0) {
       hosts.learn(batch.getHostsList());
     }
+    if (!batch.getQueryRecords().isEmpty() || !batch.getAnswerRecords().isEmpty()) {
+      QueryShapes described = QueryShapes.of(batch.getQueryRecords(), batch.getAnswerRecords());
+      serverShapes = described.equals(hosts.ownShapes) ? QueryShapes.UNKNOWN : described;
+    }
     for (Response response : batch.getResponsesList()) {
       if (Liveness.answersPing(response)) {
         liveness.onPingAnswered(response);
@@ -251,7 +261,7 @@ final class Connection implements StreamObserver<ResponseBatch> {
         if (!response.hasFailure()) {
           onSuccess();
         }
-        answered.attempt().done().accept(response);
+        answered.attempt().done().accept(checkRecords(answered.attempt().call(), response));
       }
     }
     if (maxMessageBytes == 0) {
@@ -263,6 +273,23 @@ final class Connection implements StreamObserver<ResponseBatch> {
     if (canSend()) {
       Wire.post(hosts.loop, this::flush);
     }
+  }
+
+  private Response checkRecords(PendingCall call, Response response) {
+    if (!call.request.hasQuery() && !call.request.hasWatch()) {
+      return response;
+    }
+    if (serverShapes == null && !response.hasFailure()) {
+      serverShapes = QueryShapes.UNKNOWN;
+    }
+    return serverShapes == null
+        ? response
+        : hosts.ownShapes.check(serverShapes, call.request, response);
+  }
+
+  /** Whether the server may misread this watch, as far as this connection knows yet. */
+  boolean mayMisread(PendingCall watch) {
+    return serverShapes == null || hosts.ownShapes.checkQuery(serverShapes, watch.request) != null;
   }
 
   private void onSuccess() {

@@ -38,6 +38,10 @@ final class Hosts {
   private static final long RENEWAL_CHECK_TICKS = 5000 / RemoteClient.TICK_MILLIS;
 
   final EventLoop loop;
+
+  /** The client's records, which each connection compares. Set before the first call. */
+  QueryShapes ownShapes = QueryShapes.UNKNOWN;
+
   private final List<String> seeds;
   private final @Nullable ClientTls tls;
   private final boolean isPlaintext;

@@ -107,6 +107,10 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
     this.openCalls = new OpenCalls(builder.maxRequests);
     this.traces = builder.tracer == null ? null : tracesOf(builder.tracer, builder.seeds.get(0));
     this.hosts = new Hosts(builder.seeds, builder.tls, builder.isPlaintext, builder.discovers);
+    hosts.ownShapes =
+        QueryShapes.of(
+            ByteString.copyFrom(protocol.queries().describeRecords()),
+            ByteString.copyFrom(protocol.answers().describeRecords()));
     this.watches = new ClientWatches(hosts, builder.maxRequests);
     var unused =
         hosts.loop.scheduleWithFixedDelay(
@@ -459,9 +463,8 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
                         call.failed(
                                 Failures.unknown(
                                     "RESULT_UNREADABLE",
-                                    "the request has run, but its result does not decode ("
-                                        + e
-                                        + "); use the service's codec"))
+                                    "the request has run, but its result does not decode; "
+                                        + adviceForUnreadable(e)))
                             .getFailure()));
               }
             });
@@ -472,6 +475,13 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
       refuseAsClosed(call);
     }
     return future;
+  }
+
+  /** The cause comes last, because it can list a whole enum, and a long detail is cut off. */
+  static String adviceForUnreadable(Throwable cause) {
+    return "use the service's codec. If the service has a new enum constant or subtype, deploy the"
+        + " clients that read it before anything writes it (docs/3-build/versions.md). The cause: "
+        + cause;
   }
 
   private void maybeCancel(PendingCall query) {

@@ -262,7 +262,8 @@ public final class Watch<A> implements AutoCloseable {
         throw undeclaredType;
       } catch (RuntimeException | Error e) {
         throw new RemoteRefusedException(
-            "RESULT_UNREADABLE", "the answer does not decode (" + e + "); use the service's codec");
+            "RESULT_UNREADABLE", 
+            "the answer does not decode; " + RemoteClient.adviceForUnreadable(e));
       }
     }
 

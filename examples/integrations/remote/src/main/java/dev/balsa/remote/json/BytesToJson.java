@@ -120,7 +120,8 @@ public final class BytesToJson {
     out.endArray();
   }
 
-  private static Object readScalar(Shape shape, DataInputStream in) throws IOException {
+  /** Reads a value of a built-in type, or the name of an enum constant. */
+  public static Object readScalar(Shape shape, DataInputStream in) throws IOException {
     return shape.kind() == Kind.ENUM ? in.readUTF() : Scalar.of(shape).codec().read(in);
   }
 

@@ -49,6 +49,8 @@ final class DataService extends DataGrpc.DataImplBase {
   final int maxMessageBytes;
   final LocalGroups groups;
   final ServerWatches watches;
+  final ByteString queryRecords;
+  final ByteString answerRecords;
   private final TypedCalls<?, ?, ?, ?, ?> calls;
   private final JsonRequests json;
   private final Access access;
@@ -74,6 +76,8 @@ final class DataService extends DataGrpc.DataImplBase {
     this.calls = calls;
     this.groups = calls.groups();
     this.json = new JsonRequests(calls.protocol(), maxMessageBytes);
+    this.queryRecords = ByteString.copyFrom(calls.protocol().queries().describeRecords());
+    this.answerRecords = ByteString.copyFrom(calls.protocol().answers().describeRecords());
     this.access = access;
     this.inFlight = inFlight;
     this.watches = watches;
@@ -172,6 +176,7 @@ final class DataService extends DataGrpc.DataImplBase {
     try {
       // First, because even an error in the JSON reveals the service's types.
       validate(caller, request);
+      exchange.isAuthorizedQuery = request.hasQuery() || request.hasWatch();
       if (!exchange.isListing) {
         return exchange.hasJson ? json.toBinary(request) : request;
       }
@@ -273,6 +278,9 @@ final class DataService extends DataGrpc.DataImplBase {
   final class Exchange implements TypedCalls.Output {
     /** What the connection's account holds for this exchange until the response is written. */
     long chargedBytes = REQUEST_BYTES;
+
+    /** Whether it is a query or watch in the port's codecs, whose caller may learn their types. */
+    boolean isAuthorizedQuery;
 
     private final MeteredCall<?, ?> call;
     private final ServerConnection from;

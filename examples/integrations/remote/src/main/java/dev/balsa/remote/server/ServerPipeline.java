@@ -43,6 +43,7 @@ final class ServerPipeline implements StreamObserver<RequestBatch> {
   private @Nullable Failure refusal;
 
   private int unanswered;
+  private boolean hasSentRecords;
   private boolean isReading;
   private boolean isInputOver;
   private boolean isClosed;
@@ -182,6 +183,10 @@ final class ServerPipeline implements StreamObserver<RequestBatch> {
     long charged = 0;
     for (int bytes = 0; bytes < Wire.RESPONSE_BATCH_BYTES && !unsent.isEmpty(); unanswered--) {
       DataService.Exchange exchange = unsent.remove();
+      if (exchange.isAuthorizedQuery && !hasSentRecords) {
+        hasSentRecords = true;
+        batch.setQueryRecords(service.queryRecords).setAnswerRecords(service.answerRecords);
+      }
       Response response = exchange.toResponse(nowNanos);
       charged += exchange.chargedBytes;
       bytes += response.getSerializedSize();

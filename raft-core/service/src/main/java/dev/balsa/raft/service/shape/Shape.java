@@ -172,7 +172,8 @@ public record Shape(Kind kind, String name, List<Part> parts) {
             .collect(Collectors.joining(", ", name + "<", ">"));
   }
 
-  private String declaration() {
+  /** A record as its source declares it, for an error. */
+  public String declaration() {
     return parts.stream()
         .map(
             part ->
