@@ -153,7 +153,7 @@ final class H2 extends SqlDatabase {
   }
 
   @Override
-  Snapshot canonicalState(Sql sql, Path file, int featureLevel) throws SQLException {
-    return H2State.of(sql);
+  Snapshot canonicalState(Sql sql, Path file, int featureLevel, TableHashes hashes) throws SQLException {
+    return H2State.of(sql, hashes);
   }
 }

@@ -27,11 +27,11 @@ import org.jspecify.annotations.Nullable;
  * written as the sum of its rows' hashes.
  */
 @NullMarked
-record H2State(Sql reader, Map<String, List<String>> columnsByTable) implements Snapshot {
+record H2State(Sql reader, Map<String, List<String>> columnsByTable, TableHashes hashes) implements Snapshot {
   private static final Set<Integer> BINARY_TYPES =
       Set.of(Types.BINARY, Types.VARBINARY, Types.BLOB, Types.JAVA_OBJECT);
 
-  static H2State of(Sql sql) throws SQLException {
+  static H2State of(Sql sql, TableHashes hashes) throws SQLException {
     Sql reader = H2Dump.connect(sql.connection().getMetaData().getURL());
     try {
       reader.execute("SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL SNAPSHOT");
@@ -52,7 +52,7 @@ record H2State(Sql reader, Map<String, List<String>> columnsByTable) implements 
               .add(SqlText.quote(column.get(2)));
         }
       }
-      return new H2State(reader, columns);
+      return new H2State(reader, columns, hashes);
     } catch (SQLException | RuntimeException e) {
       try (reader) {
         throw e;
@@ -62,7 +62,7 @@ record H2State(Sql reader, Map<String, List<String>> columnsByTable) implements 
 
   @Override
   public void writeTo(OutputStream stream) throws IOException {
-    DataOutputStream out = new DataOutputStream(new BufferedOutputStream(stream));
+    DataOutputStream out = new DataOutputStream(new BufferedOutputStream(hashes.observe(stream)));
     for (Map.Entry<String, List<String>> table : columnsByTable.entrySet()) {
       out.writeUTF(table.getKey());
       try (Statement statement = reader.connection().createStatement();
@@ -76,6 +76,7 @@ record H2State(Sql reader, Map<String, List<String>> columnsByTable) implements 
           out.writeByte(0); // lets the stream slow down or end the scan
         }
         out.writeUTF(sum.toString(16));
+        hashes.endTable(table.getKey(), out);
       } catch (SQLException e) {
         throw new IOException("cannot read " + table.getKey() + ": " + e.getMessage(), e);
       }

@@ -26,10 +26,10 @@ import org.jspecify.annotations.Nullable;
  *     table
  */
 @NullMarked
-record SqliteState(SqlDatabase database, Sql reader, boolean isComplete) implements Snapshot {
+record SqliteState(SqlDatabase database, Sql reader, boolean isComplete, TableHashes hashes) implements Snapshot {
   @Override
   public void writeTo(OutputStream stream) throws IOException {
-    DataOutputStream out = new DataOutputStream(new BufferedOutputStream(stream, 1 << 16));
+    DataOutputStream out = new DataOutputStream(new BufferedOutputStream(hashes.observe(stream), 1 << 16));
     try {
       Set<String> tables = new TreeSet<>(database.tables(reader));
       tables.addAll(
@@ -41,6 +41,7 @@ record SqliteState(SqlDatabase database, Sql reader, boolean isComplete) impleme
         if (!SqlDatabase.isInternal(table)) {
           writeBytes(table.getBytes(StandardCharsets.UTF_8), out);
           writeTable(table, out);
+          hashes.endTable(SqlText.quote(table), out);
         }
       }
     } catch (SQLException e) {

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.jdbc;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.security.DigestOutputStream;
+import java.security.MessageDigest;
+import java.util.HexFormat;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Logs a hash of each table during one state check. All members view the same index, so the lines
+ * that differ between their logs name the tables that differ.
+ *
+ * <p><b>Threads.</b> The one that writes the view.
+ */
+@NullMarked
+final class TableHashes {
+  /** For a group whose replicas are not known to differ. It neither hashes nor logs. */
+  static final TableHashes OFF = new TableHashes(0, 0, null);
+
+  private static final Logger LOG = LoggerFactory.getLogger(TableHashes.class);
+  private static final int SHOWN_BYTES = 8;
+
+  private final long group;
+  private final long index;
+  private final @Nullable MessageDigest digest;
+
+  private TableHashes(long group, long index, @Nullable MessageDigest digest) {
+    this.group = group;
+    this.index = index;
+    this.digest = digest;
+  }
+
+  static TableHashes at(long group, long index) {
+    return new TableHashes(group, index, Schema.sha256());
+  }
+
+  /** The stream to which the view writes its tables. */
+  OutputStream observe(OutputStream stream) {
+    return digest == null ? stream : new DigestOutputStream(stream, digest);
+  }
+
+  /** Ends a table. {@code buffer} leads to the stream from {@link #observe}. */
+  void endTable(String quotedName, OutputStream buffer) throws IOException {
+    if (digest != null) {
+      buffer.flush();
+      String hash = HexFormat.of().formatHex(digest.digest(), 0, SHOWN_BYTES);
+      LOG.info("table hash of group {} at index {}: {} {}", group, index, quotedName, hash);
+    }
+  }
+}
