@@ -69,6 +69,7 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
   private final Timeline timeline;
   private @Nullable World<Applied<R>> world;
   private boolean hasComparedStates;
+  private boolean hasImported;
 
   ReferenceConversation(
       MachineSpec<R, M> spec,
@@ -164,6 +165,12 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
   }
 
   @Override
+  public void onImported(ObservedStateMachine<Applied<R>> member, long lastCommand) {
+    hasImported = true;
+    reference.checkImport(member, lastCommand);
+  }
+
+  @Override
   public @Nullable String describeState(StateMachine<Applied<R>> machine) {
     String text = StateView.describe(machine);
     if (text == null && machine instanceof DurableStateMachine) {
@@ -207,7 +214,9 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
     if (reference.hasTwin()) {
       marks.add(Check.TWIN.made());
     }
-    if (rollout.hasOlderCode() || rollout.hasVersions()) {
+    if (rollout.isMove()) {
+      marks.add(Check.MOVE.madeIf(hasImported && rollout.isComplete()));
+    } else if (rollout.hasOlderCode() || rollout.hasVersions()) {
       marks.add(Check.UPGRADE.madeIf(rollout.hasOlderCode() && rollout.isComplete()));
     }
     if (rollout.hasVersions()) {

@@ -121,6 +121,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
 
   private @Nullable Supplier<? extends TypedMachine<?, ?>> olderMachines;
   private Rollout.@Nullable Code<Applied<R>> older;
+  private boolean isMove;
 
   TypedSimulation(Supplier<M> machines, Codec<C> codec, Function<Chance, ? extends C> generator) {
     this.machines = Objects.requireNonNull(machines, "machines");
@@ -281,8 +282,12 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
    * code's results must equal the new code's, as their codecs store them. Queries run on the new
    * code only, also before the raise. By default there is no upgrade.
    *
+   * <p>If the old machine is on the heap and the new one has a database, each run moves the members
+   * once, at different log indexes, and does not roll back. Each import must then give the state
+   * that the new machine builds from the same commands.
+   *
    * @throws IllegalArgumentException if the old machine supports a higher version than the new one,
-   *     or none of the generator's commands, or only one of them has a database
+   *     or none of the generator's commands, or only the old one has a database
    */
   @SuppressWarnings("unchecked") // the old results are only encoded and printed
   public TypedSimulation<C, R, M> upgradeFrom(Supplier<? extends TypedMachine<?, ?>> oldMachines) {
@@ -292,12 +297,15 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
           "the old machine supports version %s, but the new one only %s; pass the newer code to Simulation.of"
               .formatted(version, current.version()));
     }
-    if (isOnHeap(oldMachines) != isOnHeap(machines)) {
+    boolean wasOnHeap = isOnHeap(oldMachines);
+    boolean staysOnHeap = isOnHeap(machines);
+    if (!wasOnHeap && staysOnHeap) {
       throw new IllegalArgumentException(
-          "only one of the two machines has a database, so the upgrade cannot be rolled back; simulate each by itself");
+          "only the old machine has a database, and a machine on the heap cannot read its state; simulate each by itself");
     }
     requireCommandsFor(version, "old machine");
     olderMachines = oldMachines;
+    isMove = wasOnHeap && !staysOnHeap;
     older = new Rollout.Code<>(() -> (TypedMachine<?, R>) oldMachines.get(), version);
     return this;
   }
@@ -481,7 +489,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
   }
 
   private FailedSeed.Run run(Simulation<Applied<R>> simulation, long seed, OutcomeCounts outcomes) {
-    Rollout<Applied<R>> rollout = new Rollout<>(older, current, lowestVersion);
+    Rollout<Applied<R>> rollout = new Rollout<>(older, current, isMove, lowestVersion);
     try (var conversation =
         new ReferenceConversation<>(spec(), olderMachines, codec, generator, rollout, outcomes)) {
       SeedResult result =

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Deploys the user's code during a run, and raises the application version. With older code, the
- * members are upgraded, rolled back and upgraded again before the raise.
+ * members are upgraded, rolled back and upgraded again before the raise. A move from the heap to a
+ * database has no rollback.
  */
 @NullMarked
 public final class Rollout<R> {
@@ -36,6 +37,7 @@ public final class Rollout<R> {
 
   private final Code<R> current;
   private final boolean hasOlderCode;
+  private final boolean isMove;
   private final int lowestVersion;
   private final Queue<Stage<R>> stages = new ArrayDeque<>();
   private final Set<StateMachine<R>> ofOlderCode =
@@ -43,18 +45,23 @@ public final class Rollout<R> {
   private Code<R> deployed;
   private int version = 1;
 
+  /** The member that was asked for a snapshot in the last step, and moves in the next. */
+  private @Nullable SimulatedMember<R> nextToMove;
+
   /**
    * A rollout that has not begun.
    *
+   * @param isMove whether the older code is on the heap, and the current code has a database
    * @param lowestVersion below this application version the clients have no command to send
    */
-  public Rollout(@Nullable Code<R> older, Code<R> current, int lowestVersion) {
+  public Rollout(@Nullable Code<R> older, Code<R> current, boolean isMove, int lowestVersion) {
+    this.isMove = isMove;
     this.current = current;
     this.hasOlderCode = older != null;
     this.lowestVersion = lowestVersion;
     this.deployed = older == null ? current : older;
     if (older != null) {
-      for (Code<R> code : List.of(older, current, older)) {
+      for (Code<R> code : isMove ? List.of(older) : List.of(older, current, older)) {
         stages.add(new Stage<>(code, older.version()));
       }
     }
@@ -76,6 +83,10 @@ public final class Rollout<R> {
 
   public boolean hasOlderCode() {
     return hasOlderCode;
+  }
+
+  public boolean isMove() {
+    return isMove;
   }
 
   public boolean hasVersions() {
@@ -116,7 +127,9 @@ public final class Rollout<R> {
             .toList();
     if (!outdated.isEmpty()) {
       // The healed cluster must serve within a bound that allows for no restarts.
-      if (world.isOpen()) {
+      if (world.isOpen() && isMove) {
+        moveOne(outdated, chance);
+      } else if (world.isOpen()) {
         outdated.get(chance.below(outdated.size())).close();
       }
     } else if (version < stage.version() && !up.isEmpty()) {
@@ -129,6 +142,18 @@ public final class Rollout<R> {
     if (!isComplete()) {
       long delay = world.isOpen() ? stepNanos : Math.min(stepNanos, MAX_HEALED_STEP_NANOS);
       world.schedule(delay, () -> step(world, chance, stepNanos));
+    }
+  }
+
+  /** Each member first takes a snapshot, so that each imports the state of another index. */
+  private void moveOne(List<SimulatedMember<R>> onHeap, SeededRandom chance) {
+    if (nextToMove != null && onHeap.contains(nextToMove)) {
+      nextToMove.close();
+      nextToMove = null;
+    } else {
+      SimulatedMember<R> member = onHeap.get(chance.below(onHeap.size()));
+      member.ask(() -> member.node().takeSnapshot());
+      nextToMove = member;
     }
   }
 

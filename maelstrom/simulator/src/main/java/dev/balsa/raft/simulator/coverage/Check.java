@@ -13,6 +13,7 @@ public enum Check {
   STATES("equal replicas", "give the machine a describeState method"),
   TWIN("restores at every command", ""),
   UPGRADE("upgrade and rollback", "use upgradeFrom, or longer seeds"),
+  MOVE("the move to a database", "run longer seeds"),
   RAISE("the raise of the version", "run longer seeds");
 
   private final String words;

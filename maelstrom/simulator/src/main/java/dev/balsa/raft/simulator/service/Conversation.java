@@ -54,6 +54,9 @@ public interface Conversation<R> {
   /** A member has thrown at this entry, by its own fault or an injected one. */
   default void onFailed(long index, byte[] entry) {}
 
+  /** A member's database has imported the snapshot that a machine on the heap wrote. */
+  default void onImported(ObservedStateMachine<R> member, long lastCommand) {}
+
   /** Whether no command can succeed until every member has answered a raise of the version. */
   default boolean needsAllMembers() {
     return false;

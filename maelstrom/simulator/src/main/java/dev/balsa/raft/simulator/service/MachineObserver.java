@@ -92,6 +92,9 @@ public abstract class MachineObserver<R> {
 
   protected void onInstalling(Path checkpoint) {}
 
+  /** The database has imported a snapshot from the heap, which ends with this command. */
+  protected void onImported(long lastCommand) {}
+
   /** The database has applied a batch or installed a checkpoint. */
   protected abstract void onCaughtUp();
 }

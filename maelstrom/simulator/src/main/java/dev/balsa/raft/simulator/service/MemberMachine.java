@@ -191,6 +191,11 @@ public final class MemberMachine<R> extends MachineObserver<R> {
   }
 
   @Override
+  protected void onImported(long lastCommand) {
+    shared.service.onImported(machine(), lastCommand);
+  }
+
+  @Override
   protected void onCaughtUp() {
     files.onCaughtUp();
   }

@@ -9,7 +9,10 @@ import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineContext;
 import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.TransientStorageException;
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -227,6 +230,23 @@ final class ObservedDurableMachine<R> extends ObservedStateMachine<R>
         observer.lastCommandUpTo(index),
         "installed a checkpoint of index " + index,
         "installing a checkpoint: install keeps a part of the old state, or the checkpoint lacks one");
+  }
+
+  @Override
+  public void importSnapshot(InputStream snapshot, long index) throws IOException {
+    // It is read first, so that an injected disk fault does not count as the import's failure.
+    DataInputStream in = new DataInputStream(new ByteArrayInputStream(snapshot.readAllBytes()));
+    long lastCommand = in.readLong(); // ObservedStateMachine.snapshot has put it in front
+    note("import", "index " + index);
+    run("the import of a snapshot", () -> machine.importSnapshot(in, index));
+    onDurable(index);
+    observer.onCaughtUp();
+    observer.onFlushReported(index);
+    observer.onImported(lastCommand);
+    onReplaced(
+        lastCommand,
+        "imported a snapshot of index " + index,
+        "an import: it leaves out a part of the old state, or stores it differently from apply");
   }
 
   private void onDurable(long index) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.service;
 
+import dev.balsa.raft.service.Checked;
 import dev.balsa.raft.service.Timed;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.simulator.check.Property;
@@ -8,6 +9,8 @@ import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.lint.Warning;
 import dev.balsa.raft.simulator.lint.Warnings;
 import dev.balsa.raft.simulator.time.Payloads;
+import dev.balsa.raft.spi.StateMachine;
+import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -33,6 +36,9 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
 
   private static final String ASK_VERSION =
       "until the version is raised, the new code must behave as the old; ask version() first";
+
+  private static final String IMPORT_ADVICE =
+      "the import must store all of the old state as apply would, and both machines must change their state alike";
 
   /** A query's answer on a member that saw this time. */
   public record Reading<M>(
@@ -192,7 +198,49 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
     }
   }
 
-  private static byte[] describe(TypedMachine<?, ?> machine) {
+  /**
+   * Members import at different indexes, or replay the whole log. They stay equal only if each
+   * import gives what the new machine builds from the commands up to that index.
+   */
+  public void checkImport(ObservedStateMachine<?> member, long index) {
+    try (Reference<R, M> replay = new Reference<>(machines.get())) {
+      log.headMap(index, true).forEach((at, step) -> replay.apply(at, step.entry()));
+      byte[] imported = describe(member.delegate());
+      byte[] replayed = describe(replay.machine());
+      String difference =
+          StateComparison.linesOnlyIn("after the import", imported, replayed)
+              + StateComparison.linesOnlyIn("on the new machine alone", replayed, imported);
+      if (difference.isEmpty()
+          && !Arrays.equals(canonicalBytes(member.delegate()), canonicalBytes(replay.machine()))) {
+        difference = "\n    canonicalState() differs, as it does if SQLite assigns hidden rowids";
+      }
+      if (!difference.isEmpty()) {
+        verdict.violated(
+            Property.REFERENCE,
+            "%s has imported another state than the new machine builds up to index %s:%s\n  %s"
+                .formatted(member.name(), index, difference, IMPORT_ADVICE));
+      }
+    } catch (Exception e) {
+      verdict.violated(
+          Property.REFERENCE, "an imported state cannot be compared: " + Verdict.describe(e));
+    }
+  }
+
+  /** What a state check hashes. It can hold more than the description. */
+  private static byte[] canonicalBytes(StateMachine<?> machine) throws Exception {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    if (machine instanceof Checked checked) {
+      StateMachine.Snapshot view = checked.canonicalState();
+      try {
+        view.writeTo(bytes);
+      } finally {
+        view.release();
+      }
+    }
+    return bytes.toByteArray();
+  }
+
+  private static byte[] describe(StateMachine<?> machine) {
     return String.valueOf(StateView.describe(machine)).getBytes(StandardCharsets.UTF_8);
   }
 
