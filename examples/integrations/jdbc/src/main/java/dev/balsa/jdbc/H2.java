@@ -153,7 +153,8 @@ final class H2 extends SqlDatabase {
   }
 
   @Override
-  Snapshot canonicalState(Sql sql, Path file, int featureLevel, TableHashes hashes) throws SQLException {
+  Snapshot canonicalState(Sql sql, Path file, int featureLevel, TableHashes hashes)
+      throws SQLException {
     return H2State.of(sql, hashes);
   }
 }

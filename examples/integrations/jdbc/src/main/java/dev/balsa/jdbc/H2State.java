@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * written as the sum of its rows' hashes.
  */
 @NullMarked
-record H2State(Sql reader, Map<String, List<String>> columnsByTable, TableHashes hashes) implements Snapshot {
+record H2State(Sql reader, Map<String, List<String>> columnsByTable, TableHashes hashes)
+    implements Snapshot {
   private static final Set<Integer> BINARY_TYPES =
       Set.of(Types.BINARY, Types.VARBINARY, Types.BLOB, Types.JAVA_OBJECT);
 

@@ -147,7 +147,8 @@ public abstract class SqlDatabase {
   abstract void verify(Path file) throws IOException, SQLException;
 
   /** A view of the committed rows that later commits do not change. */
-  abstract Snapshot canonicalState(Sql sql, Path file, int featureLevel, TableHashes hashes) throws SQLException;
+  abstract Snapshot canonicalState(Sql sql, Path file, int featureLevel, TableHashes hashes)
+      throws SQLException;
 
   /** Whether the library owns this table. Its rows depend on the batches, or on the member. */
   static boolean isInternal(String table) {

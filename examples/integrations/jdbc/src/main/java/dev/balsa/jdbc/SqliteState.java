@@ -26,10 +26,12 @@ import org.jspecify.annotations.Nullable;
  *     table
  */
 @NullMarked
-record SqliteState(SqlDatabase database, Sql reader, boolean isComplete, TableHashes hashes) implements Snapshot {
+record SqliteState(SqlDatabase database, Sql reader, boolean isComplete, TableHashes hashes)
+    implements Snapshot {
   @Override
   public void writeTo(OutputStream stream) throws IOException {
-    DataOutputStream out = new DataOutputStream(new BufferedOutputStream(hashes.observe(stream), 1 << 16));
+    DataOutputStream out =
+        new DataOutputStream(new BufferedOutputStream(hashes.observe(stream), 1 << 16));
     try {
       Set<String> tables = new TreeSet<>(database.tables(reader));
       tables.addAll(

@@ -131,7 +131,8 @@ class SqliteFilesTest {
         .close();
     assertThat(vacuumMode(fileOf(name))).isZero();
     SqlDatabase sqlite = SqlDatabase.sqlite();
-    return Replica.hash(new SqliteState(sqlite, sqlite.connect(fileOf(name)), false, TableHashes.OFF));
+    return Replica.hash(
+        new SqliteState(sqlite, sqlite.connect(fileOf(name)), false, TableHashes.OFF));
   }
 
   @Test

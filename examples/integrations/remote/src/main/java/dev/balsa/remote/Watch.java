@@ -262,7 +262,7 @@ public final class Watch<A> implements AutoCloseable {
         throw undeclaredType;
       } catch (RuntimeException | Error e) {
         throw new RemoteRefusedException(
-            "RESULT_UNREADABLE", 
+            "RESULT_UNREADABLE",
             "the answer does not decode; " + RemoteClient.adviceForUnreadable(e));
       }
     }

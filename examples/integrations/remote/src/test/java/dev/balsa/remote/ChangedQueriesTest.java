@@ -132,8 +132,7 @@ class ChangedQueriesTest extends RemoteFixture {
 
     assertRefused(client.query(new Old.Get("returned")), "Stage has no RETURNED", ORDER);
     assertRefused(client.watch(new Old.Get("lost")).next(), "Answer has no Lost", ORDER);
-    var results =
-        new Protocol<>(Codec.LONG, Codec.of(Old.Stage.class), Codec.STRING, Codec.STRING);
+    var results = new Protocol<>(Codec.LONG, Codec.of(Old.Stage.class), Codec.STRING, Codec.STRING);
     assertUnknown(closing(RemoteClient.builder(host.address).build(results)).execute(1L), ORDER);
   }
 
