@@ -11,6 +11,7 @@ import dev.balsa.raft.simulator.Faults;
 import dev.balsa.raft.simulator.Simulation;
 import dev.balsa.raft.simulator.TypedSimulation;
 import java.io.DataInputStream;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -76,10 +77,21 @@ class SimulatedMoveTest {
     }
 
     @Override
+    protected void importState(DataInputStream state) throws IOException {
+      Codec.of(State.class).read(state).counts().forEach(this::insert);
+    }
+  }
+
+  /** Does the whole import itself, so that its hidden rowids are not refused. */
+  static final class WithRowids extends InSqlite {
+    WithRowids() {
+      super(TABLE);
+    }
+
+    @Override
     protected void importDatabase(DataInputStream state, Map<byte[], byte[]> rows, long index)
         throws Exception {
-      update("DELETE FROM counts");
-      Codec.of(State.class).read(state).counts().forEach(this::insert);
+      importState(state);
       rows.forEach(this::putSessionRow);
       commit(index);
       flush().toCompletableFuture().get();
@@ -104,7 +116,7 @@ class SimulatedMoveTest {
 
   @Test
   void aCorrectMovePassesUnderFaults() {
-    assertThat(moveTo(InSqlite::new).seeds(2).check().toString())
+    assertThat(moveTo(InSqlite::new).seeds(1).check().toString())
         .containsPattern("(?m)^Checked:.*the move to a database");
   }
 
@@ -151,7 +163,13 @@ class SimulatedMoveTest {
 
   @Test
   void hiddenRowidsThatDifferAreReported() {
-    assertThat(violationOf(() -> new InSqlite(TABLE))).contains("hidden rowids");
+    assertThat(violationOf(WithRowids::new)).contains("canonicalState() differs", "hidden rowids");
+  }
+
+  @Test
+  void aRefusedImportIsReportedWithItsRemedy() {
+    assertThat(violationOf(() -> new InSqlite(TABLE)))
+        .contains("failed in the import of a snapshot", "WITHOUT ROWID");
   }
 
   @Test

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /** A client of the release {@link Old} asks a server of the release {@link Next}. */
 @Tag("slow")
+@SuppressWarnings("SameNameButDifferent") // two releases of the same types
 class ChangedQueriesTest extends RemoteFixture {
   interface Old {
     sealed interface Query {}
@@ -141,14 +142,15 @@ class ChangedQueriesTest extends RemoteFixture {
     var client = oldClient();
     Watch<Old.Answer> first = client.watch(new Old.Fits(5, 80));
     Watch<Old.Answer> second = client.watch(new Old.Fits(5, 80));
-    try (var unused =
-        RemoteServer.of(
-                Old.PROTOCOL, host.node, host.machine, (machine, query) -> new Old.Verdict(true))
-            .bind(host.address)
-            .start()) {
-      assertThat(first.next().get()).isEqualTo(new Old.Verdict(true));
-      assertThat(second.next().get()).isEqualTo(new Old.Verdict(true));
-    }
+    RemoteServer before =
+        closing(
+            RemoteServer.of(
+                    Old.PROTOCOL, host.node, host.machine, (machine, any) -> new Old.Verdict(true))
+                .bind(host.address)
+                .start());
+    assertThat(first.next().get()).isEqualTo(new Old.Verdict(true));
+    assertThat(second.next().get()).isEqualTo(new Old.Verdict(true));
+    before.close();
     closing(nextRelease().start());
     client.execute(1L).get(); // reconnects, so that no failure precedes the watches' attempts
 

@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
+@SuppressWarnings("ArrayRecordComponent") // values are compared by their bytes
 class MisreadingTest {
   record Size(long width, long height) {}
 

@@ -11,9 +11,11 @@ import dev.balsa.examples.locks.Locks.Release;
 import dev.balsa.examples.locks.Locks.Renew;
 import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.simulator.Simulation;
 import dev.balsa.server.BalsaServer;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -36,6 +38,15 @@ class MovePageTest {
     var server = BalsaServer.of(machine).start(settings.toArray(String[]::new));
     awaitSettled(server.group().node());
     return server;
+  }
+
+  @Test
+  void theRehearsalPasses() {
+    var rehearsal =
+        Simulation.of(MovedLocks::new, Locks.PROTOCOL.commands(), LocksTest::anyCommand)
+            .upgradeFrom(Locks::new);
+    rehearsal.seeds(1).clients(2).duration(Duration.ofSeconds(4));
+    assertThat(rehearsal.check().toString()).containsPattern("Checked:.*the move to a database");
   }
 
   @Test
