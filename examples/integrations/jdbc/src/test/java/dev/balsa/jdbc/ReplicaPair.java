@@ -16,7 +16,7 @@ import javax.sql.DataSource;
  * run. Their results and rows are compared after each command.
  */
 final class ReplicaPair<L> implements AutoCloseable {
-  private final Replica.Log log = new Replica.Log();
+  final Replica.Log log = new Replica.Log();
   private final Map<Replica, L> libraries = new HashMap<>();
   private final Function<DataSource, L> factory;
   private final Replica first;

@@ -196,7 +196,10 @@ public enum GatedFeature {
   SNAPSHOT_HASH_WITHOUT_SESSIONS(7),
 
   /** A JDBC call that was refused on a pool's own thread halts the member, and rejects nothing. */
-  SQL_POOL_FAILURES_HALT(7);
+  SQL_POOL_FAILURES_HALT(7),
+
+  /** The state in a snapshot or a hash may have strings with unpaired surrogates. */
+  ANY_STRING_IN_STATE(8);
 
   private final int level;
 

@@ -57,6 +57,10 @@ public enum ProblemKind {
   HOST_DOWN("no answer from %1$s", "Another failure may cost a quorum."),
   /** A state check has found a difference. */
   REPLICAS_DIFFER("%2$s: the state differs on %1$s", "Answers depend on the replica."),
+  /** The codec of a state fails, so that the state can be neither stored nor compared. */
+  STATE_UNENCODABLE(
+      "%2$s: the state cannot be encoded on %1$s",
+      "Snapshots, backups and state checks fail, and the log grows. Nothing is lost."),
   /** A state machine is far behind its log, or blocked. */
   APPLY_STALLED("%2$s: the state machine is behind on %1$s", "Requests there time out."),
   /** A group refuses new sessions or keys, of all callers or of one. */

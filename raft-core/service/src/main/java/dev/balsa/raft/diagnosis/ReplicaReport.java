@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.diagnosis;
 
+import dev.balsa.raft.health.HealthAccess;
+import dev.balsa.raft.health.UnencodableState;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Member;
@@ -47,6 +49,9 @@ record ReplicaReport(
     List<Long> odd,
     List<Long> unheard,
     Map<String, String> findings) {
+  /** A finding beside {@link ProblemKind#STATE_UNENCODABLE}: a higher feature level helps. */
+  static final String NEEDS_LEVEL = "state-needs-level";
+
   private static final int MAX_DETAIL_LENGTH = 200;
 
   static ReplicaReport of(RaftNode<?> node, boolean isShard) {
@@ -124,7 +129,13 @@ record ReplicaReport(
       ProblemKind kind = isGroup ? ProblemKind.GROUP_HALTED : ProblemKind.REPLICA_HALTED;
       found.add(kind, true, "at index " + halt.index());
     } else if (state == NodeState.RUNNING) {
-      found.add(ProblemKind.DISK_FAILING, status.snapshotFailures() > 0, "snapshots fail");
+      UnencodableState unencodable = HealthAccess.notesOf(node).unencodable();
+      if (unencodable == null) {
+        found.add(ProblemKind.DISK_FAILING, status.snapshotFailures() > 0, "snapshots fail");
+      } else {
+        found.add(ProblemKind.STATE_UNENCODABLE, true, String.valueOf(unencodable.getMessage()));
+        found.byName.putAll(unencodable.needsFeatureLevel ? Map.of(NEEDS_LEVEL, "") : Map.of());
+      }
       found.add(ProblemKind.DISK_FAILING, node.isReopening(), "the database is reopening");
       found.add(ProblemKind.DISK_FAILING, status.diskStalled(), "log writes do not complete");
       found.byName.putAll(ProgressRules.findingsOf(node));

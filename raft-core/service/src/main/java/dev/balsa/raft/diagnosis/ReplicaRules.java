@@ -9,6 +9,8 @@ import static dev.balsa.raft.diagnosis.ProblemKind.REPAIR_BLOCKED;
 import static dev.balsa.raft.diagnosis.ProblemKind.REPLICAS_DIFFER;
 import static dev.balsa.raft.diagnosis.ProblemKind.REPLICA_FAILED;
 import static dev.balsa.raft.diagnosis.ProblemKind.REPLICA_HALTED;
+import static dev.balsa.raft.diagnosis.ProblemKind.STATE_UNENCODABLE;
+import static dev.balsa.raft.model.GatedFeature.ANY_STRING_IN_STATE;
 
 import dev.balsa.raft.diagnosis.Step.Action;
 import java.util.ArrayList;
@@ -30,7 +32,31 @@ record ReplicaRules(ServiceRules service, GroupView group) {
         addRestart(REPLICA_FAILED, each);
       }
     }
+    findUnencodableState();
     new ProgressRules(service, group).findStalls();
+  }
+
+  private void findUnencodableState() {
+    ReplicaReport any = group.furthest(each -> each.has(STATE_UNENCODABLE));
+    if (any == null) {
+      return;
+    }
+    List<Long> on = group.hosts(each -> each.has(STATE_UNENCODABLE));
+    String detail = any.detail(STATE_UNENCODABLE);
+    Step correct = group.step(Action.CORRECT_STATE, on);
+    // Only a snapshot ends the problem, and automatic ones may be turned off.
+    Step snapshot = group.step(Action.SNAPSHOT, List.of());
+    if (!any.findings().containsKey(ReplicaReport.NEEDS_LEVEL)) {
+      List<Step> steps = List.of(correct, snapshot);
+      service.found.add(
+          new Problem(STATE_UNENCODABLE, List.of(group.id), on, detail, steps, List.of()));
+    } else if (ANY_STRING_IN_STATE.isOn(group.latest.level())) {
+      group.add(STATE_UNENCODABLE, on, detail + "; the group has it now", snapshot);
+    } else {
+      Step raise = group.step(Action.RAISE_LEVEL, List.of());
+      group.add(
+          STATE_UNENCODABLE, on, detail + "; a raise ends rollbacks", raise, correct, snapshot);
+    }
   }
 
   /** A member keeps its old founding until it has the recovered state. */

@@ -44,6 +44,8 @@ public record Step(Action action, List<Long> groups, List<Long> hosts, long numb
     FREE_SPACE("free disk space on %s"),
     CHECK_DISK("check the disk of %s; the log there names the fault"),
     DEPLOY_FIX("restart %s with corrected code; 'balsa-admin halted' shows the exception"),
+    CORRECT_STATE(
+        "replace that value with a command, or restart %s with a corrected state() or codec; the log there shows the exception"),
     FORCE(
         "stop all hosts, run 'wal force-membership DIR' on %s, start it, and start the others empty with join; running clients are locked out, and indexes can be reused"),
     RECOVER_ALONE(
@@ -76,7 +78,9 @@ public record Step(Action action, List<Long> groups, List<Long> hosts, long numb
     RAISE_VERSION("raise-version %3$s"),
     RAISE_MAX_SESSIONS("set-session-limits --group %2$s --max-sessions %3$s"),
     /** Its number is in MiB. */
-    RAISE_MAX_BYTES("set-session-limits --group %2$s --max-bytes %3$sMiB");
+    RAISE_MAX_BYTES("set-session-limits --group %2$s --max-bytes %3$sMiB"),
+    RAISE_LEVEL("raise-level"),
+    SNAPSHOT("snapshot --group %2$s");
 
     private final String format;
 

@@ -5,6 +5,7 @@ import static dev.balsa.raft.model.GatedFeature.SNAPSHOT_HASH_WITHOUT_SESSIONS;
 
 import dev.balsa.raft.service.snapshot.BindingState;
 import dev.balsa.raft.service.snapshot.SnapshotMode;
+import dev.balsa.raft.service.snapshot.StateScope;
 import dev.balsa.raft.spi.CheckControl;
 import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.StateMachine.Snapshot;
@@ -175,13 +176,15 @@ final class Checks implements CheckControl, BindingState {
   }
 
   private Snapshot reporting(Snapshot state) {
+    int level = machine.groupSettings().featureLevel();
     return new Snapshot() {
       @Override
       public void writeTo(OutputStream out) throws IOException {
         try {
           // The view may be the machine's snapshot(), whose maps earlier releases sort. Their order
           // may also differ harmlessly between replicas, and must not make one odd.
-          SnapshotMode.writeSorted(state, out);
+          // A user's view can also fail in its database, so no failure is blamed on a codec here.
+          StateScope.write(level, () -> SnapshotMode.writeSorted(state, out), () -> false);
         } catch (IOException | RuntimeException e) {
           reportCorruption(e);
           throw e;

@@ -27,7 +27,10 @@ public interface Codec<T> {
   /** A four-byte length, then the bytes. */
   Codec<byte[]> BYTES = of(Encoding::writeBytes, Encoding::readBytes);
 
-  /** UTF-8, as {@link #BYTES}. Malformed text is refused, never replaced. */
+  /**
+   * UTF-8, as {@link #BYTES}. Malformed text is refused, never replaced. Only a machine's state may
+   * have unpaired surrogates, in its snapshots and state checks from feature level 8.
+   */
   Codec<String> STRING = of(Encoding::writeString, Encoding::readString);
 
   /** Writes one value, so that {@link #read} can find its end. */

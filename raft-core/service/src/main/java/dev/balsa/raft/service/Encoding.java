@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.service.snapshot.StateScope;
+import dev.balsa.raft.service.snapshot.Wtf8;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -114,9 +116,11 @@ final class Encoding {
     }
     // getBytes would turn every unpaired surrogate into '?', and so merge distinct keys.
     if (hasUnpairedSurrogate(value)) {
-      throw new IOException("a string has an unpaired surrogate");
+      StateScope.requireAnyString();
+      writeBytes(Wtf8.encode(value), out);
+    } else {
+      writeBytes(value.getBytes(StandardCharsets.UTF_8), out);
     }
-    writeBytes(value.getBytes(StandardCharsets.UTF_8), out);
   }
 
   private static boolean hasUnpairedSurrogate(String text) {
@@ -145,8 +149,11 @@ final class Encoding {
   private static String textOf(byte[] utf8, int offset, int length) throws IOException {
     String text = new String(utf8, offset, length, StandardCharsets.UTF_8);
     // The constructor is fast, but replaces malformed input with U+FFFD. A decoder refuses it.
-    return text.indexOf(0xFFFD) < 0
-        ? text
+    if (text.indexOf(0xFFFD) < 0) {
+      return text;
+    }
+    return StateScope.readsAnyString()
+        ? Wtf8.decode(utf8, offset, length)
         : StandardCharsets.UTF_8
             .newDecoder()
             .decode(ByteBuffer.wrap(utf8, offset, length))

@@ -4,6 +4,7 @@ package dev.balsa.raft.service;
 import dev.balsa.raft.service.shape.Defaults;
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.snapshot.SnapshotMode;
+import dev.balsa.raft.service.snapshot.StateScope;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -80,7 +81,12 @@ final class RecordCodec implements Codec<Object> {
     int count = required == components.length ? required : countToWrite(value);
     out.writeByte(count);
     for (int i = 0; i < count; i++) {
-      writeComponent(components[i], value, out);
+      try {
+        writeComponent(components[i], value, out);
+      } catch (IOException | RuntimeException e) {
+        StateScope.onFailure(e, type, components[i].name);
+        throw e;
+      }
     }
   }
 
@@ -118,12 +124,17 @@ final class RecordCodec implements Codec<Object> {
   private int countToWrite(Object owner) throws IOException {
     int version = Encoding.version();
     int count = components.length;
-    while (count > required && components[count - 1].since > version) {
-      count--;
-      maybeReportDropped(components[count], owner);
-    }
-    while (count > required && Defaults.isDefault(valueOf(components[count - 1], owner))) {
-      count--;
+    try {
+      while (count > required && components[count - 1].since > version) {
+        maybeReportDropped(components[count - 1], owner);
+        count--;
+      }
+      while (count > required && Defaults.isDefault(valueOf(components[count - 1], owner))) {
+        count--;
+      }
+    } catch (IOException e) {
+      StateScope.onFailure(e, type, components[count - 1].name);
+      throw e;
     }
     return count;
   }

@@ -25,6 +25,13 @@ final class Streams {
     return new UnlockedOutput(new OutputBuffer(out));
   }
 
+  /** Whether {@link #buffered} has made this stream, and the one below it has thrown. */
+  static boolean hasSinkFailed(DataOutputStream stream) {
+    return stream instanceof UnlockedOutput unlocked
+        && unlocked.sink() instanceof OutputBuffer buffer
+        && buffer.isInSink;
+  }
+
   static DataInputStream buffered(InputStream in) {
     return new DataInputStream(new InputBuffer(in));
   }
@@ -37,6 +44,10 @@ final class Streams {
 
     UnlockedOutput(OutputStream out) {
       super(out);
+    }
+
+    private OutputStream sink() {
+      return out;
     }
 
     /**
@@ -71,6 +82,9 @@ final class Streams {
   }
 
   private static final class OutputBuffer extends BufferedOutputStream {
+    /** Set during a call of the stream below, so it stays set if that throws. */
+    private boolean isInSink;
+
     OutputBuffer(OutputStream out) {
       super(out);
     }
@@ -80,7 +94,9 @@ final class Streams {
       if (count < buf.length) {
         buf[count++] = (byte) value;
       } else {
+        isInSink = true;
         super.write(value);
+        isInSink = false;
       }
     }
 
@@ -90,8 +106,17 @@ final class Streams {
         System.arraycopy(from, offset, buf, count, length);
         count += length;
       } else {
+        isInSink = true;
         super.write(from, offset, length);
+        isInSink = false;
       }
+    }
+
+    @Override
+    public void flush() throws IOException {
+      isInSink = true;
+      super.flush();
+      isInSink = false;
     }
   }
 

@@ -2,7 +2,7 @@
 package dev.balsa.raft.service;
 
 import dev.balsa.raft.model.Founding;
-import dev.balsa.raft.service.snapshot.SnapshotMode;
+import dev.balsa.raft.service.snapshot.StateScope;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineContext;
 import dev.balsa.raft.spi.MachineControl;
@@ -262,8 +262,9 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
   }
 
   /** Derived codecs then decode as they do for {@link TypedStateMachine#restoreState}. */
-  private static void readingSnapshot(Migration.Action reader) throws IOException {
-    SnapshotMode.read(
+  private void readingSnapshot(Migration.Action reader) throws IOException {
+    StateScope.read(
+        groupSettings().featureLevel(),
         () -> {
           try {
             reader.run();

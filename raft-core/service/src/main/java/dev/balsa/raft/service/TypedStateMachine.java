@@ -3,6 +3,7 @@ package dev.balsa.raft.service;
 
 import dev.balsa.raft.service.snapshot.InitialState;
 import dev.balsa.raft.service.snapshot.SnapshotMode;
+import dev.balsa.raft.service.snapshot.StateScope;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -144,11 +145,13 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
   final Encoding.Content stateContent() {
     S state = state();
     int version = control.appliedVersion;
+    // Taken with the state: a later raise is not in this snapshot, which an older release may read.
+    int level = groupSettings().featureLevel();
     return out -> {
       // Members that run older code must be able to read these bytes, or to compare theirs.
       int previous = Encoding.swapVersion(version);
       try {
-        states.write(state, out);
+        StateScope.write(level, () -> states.write(state, out), () -> !Streams.hasSinkFailed(out));
       } finally {
         Encoding.swapVersion(previous);
       }
@@ -202,7 +205,7 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
     if (!isNew) {
       initial.maybeRestore(in.available(), this::restoreState);
     }
-    S state = SnapshotMode.read(() -> states.read(in));
+    S state = StateScope.read(rows.featureLevel(), () -> states.read(in));
     Encoding.requireEnd(in);
     restoreState(state);
     table.restore(rows);

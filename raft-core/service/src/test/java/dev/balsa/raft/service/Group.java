@@ -48,7 +48,10 @@ final class Group {
   private final NodeListener listener;
   private final Function<Long, Total> factory;
   private final Path directory;
-  private final int level;
+
+  /** The feature level that members report from their next start on. */
+  int level;
+
   private long nanos;
 
   /** By how much the members' wall clocks are wrong. */

@@ -49,6 +49,8 @@ class DrillsTest {
     // The simulated operator repeats a copy by itself. ShardCopyTest checks the diagnosis.
     undrilled.remove("problem-" + ProblemKind.COPYING);
     undrilled.remove("problem-" + ProblemKind.COPY_STALLED);
+    // Drills run at the newest level. UnencodableStateTest follows each piece of this advice.
+    undrilled.remove("problem-" + ProblemKind.STATE_UNENCODABLE);
     for (int i = 0; i < drills.size(); i++) {
       // The later drills get even seeds, which have databases.
       long seed = i < 11 ? i + 1L : 2;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.check;
 
+import dev.balsa.raft.health.UnencodableState;
 import dev.balsa.raft.node.check.Answer.Stage;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.sched.HostLogger;
@@ -15,6 +16,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -40,6 +42,7 @@ final class Hashing extends Task {
   private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final HostContext context;
+  private final Consumer<UnencodableState> onUnencodable;
   private final Consumer<Answer> onEnd;
 
   /**
@@ -57,7 +60,13 @@ final class Hashing extends Task {
   /** Held while the view is in use. */
   private final Object inUse = new Object();
 
-  Hashing(HostContext context, View view, long viewNanos, Consumer<Answer> onEnd) {
+  Hashing(
+      HostContext context,
+      View view,
+      long viewNanos,
+      Consumer<UnencodableState> onUnencodable,
+      Consumer<Answer> onEnd) {
+    this.onUnencodable = onUnencodable;
     this.extraNanos = viewNanos;
     this.context = context;
     this.untaken = new AtomicReference<>(view);
@@ -89,6 +98,7 @@ final class Hashing extends Task {
     } catch (Throwable e) {
       if (!isCancelled()) {
         LOG.warn("a state check could not read the state", e);
+        Optional.ofNullable(UnencodableState.in(e)).ifPresent(onUnencodable);
       }
       answer = Answer.failed(e.toString());
     }

@@ -184,6 +184,7 @@ final class LocalChecks implements CheckControl.Observer {
             context,
             view,
             context.clock.nanoTime() - beganNanos,
+            views.onUnencodable,
             end -> onHashed(id, toAnswer.apply(end)));
     synchronized (this) {
       hashing = task;

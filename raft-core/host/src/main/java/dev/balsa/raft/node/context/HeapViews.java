@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.context;
 
+import dev.balsa.raft.health.UnencodableState;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.node.sched.HostLogger;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +37,9 @@ public final class HeapViews {
   private final LongSupplier storedBytes;
   private final long electionTicks;
 
+  /** Receives the failure of a state check that could not encode the state. */
+  public final Consumer<UnencodableState> onUnencodable;
+
   // Guarded by this.
   private boolean isSnapshotOpen;
   private boolean hasWarned;
@@ -50,7 +55,13 @@ public final class HeapViews {
 
   private boolean isCancelled;
 
-  public HeapViews(HostContext context, long group, boolean isOnHeap, LongSupplier storedBytes) {
+  public HeapViews(
+      HostContext context,
+      long group,
+      boolean isOnHeap,
+      LongSupplier storedBytes,
+      Consumer<UnencodableState> onUnencodable) {
+    this.onUnencodable = onUnencodable;
     this.storedBytes = storedBytes;
     this.context = context;
     this.group = group;

@@ -319,7 +319,7 @@ public final class GroupFeatures<R> {
   /** For any thread. */
   public ReplicaNotes notes() {
     long leadMillis = readClock == null ? 0 : readClock.leadMillis();
-    return new ReplicaNotes(health.hasGivenUpRestore(), leadMillis / 1000);
+    return new ReplicaNotes(health.hasGivenUpRestore(), leadMillis / 1000, snapshots.unencodable());
   }
 
   /** See {@code RaftNode.isLeaderless}. For any thread. */

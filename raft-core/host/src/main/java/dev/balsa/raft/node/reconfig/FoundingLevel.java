@@ -45,7 +45,8 @@ public final class FoundingLevel implements GroupPart {
           "migrations, corrected SQL values and rejections, restoring a deleted or live shard",
           "ordered sessions, state checks of a derived state, warnings of edited migrations, further refusals of migrations, RETURNING in update, tables named like shadow tables",
           "transactions of SQL libraries inside a command",
-          "sessions that keep working when idempotency keys fill the session table");
+          "sessions that keep working when idempotency keys fill the session table",
+          "snapshots of strings with unpaired surrogates");
 
   private final HostContext context;
   private final PeerDirectory peers;

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.snapshot;
 
+import static dev.balsa.raft.model.GatedFeature.ANY_STRING_IN_STATE;
+
+import dev.balsa.raft.health.UnencodableState;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Ready;
 import dev.balsa.raft.model.Refusal;
@@ -34,6 +37,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -88,6 +92,9 @@ public final class GroupSnapshots implements GroupPart {
 
   private int failures;
 
+  /** Why the last snapshot or state check has failed, if the state's codec was the cause. */
+  private volatile @Nullable UnencodableState unencodable;
+
   /** The index of a snapshot whose file is corrupt or missing; 0 if none is. */
   private long unusable;
 
@@ -120,7 +127,8 @@ public final class GroupSnapshots implements GroupPart {
     this.reporter = reporter;
     this.supply = new SnapshotSupply(context, group);
     this.durable = machine.durable();
-    this.views = new HeapViews(context, group.id(), durable == null, this::storedBytes);
+    this.views =
+        new HeapViews(context, group.id(), durable == null, this::storedBytes, this::onCheckFailed);
     this.flusher = durable == null ? null : new Flusher(context, group, core, durable);
     this.checkpoints =
         durable == null ? null : new CheckpointServer(context, group, core, durable, supply);
@@ -215,6 +223,27 @@ public final class GroupSnapshots implements GroupPart {
     return failures + supply.failures() + fetcher.failures();
   }
 
+  /** Null unless the state is known not to encode. For any thread. */
+  public @Nullable UnencodableState unencodable() {
+    return unencodable;
+  }
+
+  /** Only a snapshot is repeated until it succeeds, and so can end the problem. Any thread. */
+  private void onCheckFailed(UnencodableState cause) {
+    group.post(
+        () -> {
+          unencodable = cause;
+          retryNow();
+        });
+  }
+
+  private void retryNow() {
+    if (!isTaking) {
+      retryAt = group.ticks();
+      group.touch();
+    }
+  }
+
   /** Whether a follower needs a snapshot, and cannot expect one from this member. */
   public boolean cannotServe() {
     boolean cannotTake = failures >= SnapshotSupply.MAX_FAILURES || supply.snapshot.isOverdue();
@@ -246,7 +275,23 @@ public final class GroupSnapshots implements GroupPart {
 
   public void onApplied(long applied) {
     schedule.onApplied(applied);
+    if (retryAt != Long.MAX_VALUE && hasNeededFeatureLevel()) {
+      retryNow();
+    }
     takeIfDue();
+  }
+
+  /** Whether the state has failed to encode below a level that the log has stated since. */
+  private boolean hasNeededFeatureLevel() {
+    UnencodableState cause = unencodable;
+    MachineControl control = machine.control();
+    return cause != null
+        && cause.needsFeatureLevel
+        && control != null
+        && control
+            .settingsControl()
+            .filter(settings -> !settings.lacksFeatureLevel(ANY_STRING_IN_STATE.level()))
+            .isPresent();
   }
 
   private void takeIfDue() {
@@ -395,7 +440,7 @@ public final class GroupSnapshots implements GroupPart {
     long latest = core.status().snapshotIndex();
     boolean isRefused = maybeRefuse();
     if (isRefused || (index <= latest && !mayTakeAgain(index))) {
-      if (!isRefused && failures > 0 && !isUnusable()) {
+      if (!isRefused && (failures > 0 || unencodable != null) && !isUnusable()) {
         clearFailures(); // The last snapshot covers the whole state.
         group.touch();
       }
@@ -465,6 +510,7 @@ public final class GroupSnapshots implements GroupPart {
     supply.onSnapshotStored();
     unusable = 0;
     failures = 0;
+    unencodable = null;
     retryAt = Long.MAX_VALUE;
     retryPause.end();
   }
@@ -489,6 +535,7 @@ public final class GroupSnapshots implements GroupPart {
 
   private void onWriteFailed(long index, String detail, Throwable cause) {
     failures++;
+    unencodable = UnencodableState.in(cause);
     context.metrics.snapshotFailures.add(1);
     if (!context.state.closing
         && Integer.bitCount(failures) == 1

@@ -49,6 +49,7 @@ class HashingRaceTest {
               context,
               new CheckControl.View(0, 0, state),
               /* viewNanos= */ 0,
+              unencodable -> events.add("unencodable"),
               answer -> events.add(answer.stage().name()));
       preemption.runToPoint(hashing::run);
 
