@@ -9,5 +9,8 @@ if "%~1"=="--version" (
   exit /b 0
 )
 rem The optimizing compiler must compile the cipher early, or a backup over TLS is many times slower.
-"%BALSA_JAVA%" -XX:CompileThresholdScaling=5 -XX:CompileCommand=quiet "-XX:CompileCommand=CompileThresholdScaling,com.sun.crypto.provider.*::*,0.02" --enable-native-access=ALL-UNNAMED -Dorg.slf4j.simpleLogger.defaultLogLevel=off %BALSA_JAVA_OPTS% -cp "%BALSA_ROOT%\lib\*" dev.balsa.admin.AdminTool %*
+set BALSA_COMPILER=-XX:CompileThresholdScaling=5 -XX:CompileCommand=quiet "-XX:CompileCommand=CompileThresholdScaling,com.sun.crypto.provider.*::*,0.02"
+rem A short command would only lose time to it. Later words can hold JSON, which cmd cannot compare.
+if "%~1"=="status" set BALSA_COMPILER=-XX:TieredStopAtLevel=1
+"%BALSA_JAVA%" %BALSA_COMPILER% --enable-native-access=ALL-UNNAMED -Dorg.slf4j.simpleLogger.defaultLogLevel=off %BALSA_JAVA_OPTS% -cp "%BALSA_ROOT%\lib\*" dev.balsa.admin.AdminTool %*
 exit /b %errorlevel%
