@@ -46,6 +46,19 @@ final class ImportedIds {
       try (Sql scratch = SqliteSchemaCopy.newDatabase()) {
         schema.runFrom(0, scratch);
         report(findingsIn(tablesOf(scratch)));
+        warnOfTriggers(scratch);
+      }
+    }
+  }
+
+  /** They are not refused, because one that only derives rows from the current ones is safe. */
+  private static void warnOfTriggers(Sql sql) throws SQLException {
+    for (String trigger : sql.strings("SELECT sql FROM sqlite_master WHERE type = 'trigger'")) {
+      String table = StepRules.tableOfWritingTrigger(SqlText.of(trigger, /* isH2= */ false));
+      if (!table.isEmpty()) {
+        LOG.warn(
+            "a trigger on {} also fires in the import. If it counts or logs changes, the replicas will differ; add it in a migration after the move",
+            table);
       }
     }
   }

@@ -123,6 +123,20 @@ abstract class SqlMoveContract extends MoveContract {
   }
 
   @Test
+  void anImportThatCallsNowIsRefused() throws Exception {
+    found();
+    assertRefused(
+        new Moved(table("")) {
+          @Override
+          protected void importState(DataInputStream state) throws Exception {
+            super.importState(state);
+            add(now().toString());
+          }
+        },
+        "importState calls now()");
+  }
+
+  @Test
   void anImportMayUseTheConnectionOfSqlLibraries() throws Exception {
     found();
     move(
@@ -164,6 +178,13 @@ abstract class SqlMoveContract extends MoveContract {
     assertThatThrownBy(() -> call(3, "long", "+alexander").value())
         .hasMessageContaining("CONSTRAINT_VIOLATED");
     assertThat(namesOn(3)).isEqualTo("amy,max,zoe");
+
+    try (CapturedLog log = new CapturedLog()) {
+      cluster.stop(3);
+      cluster.start(3, new OnHeap());
+      namesOn(3);
+      assertThat(log.text()).contains("WARN", "start this member with the database again");
+    }
   }
 
   @Test

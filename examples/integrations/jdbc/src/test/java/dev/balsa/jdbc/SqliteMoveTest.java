@@ -61,6 +61,20 @@ class SqliteMoveTest extends SqlMoveContract {
   }
 
   @Test
+  void aTriggerThatWritesGetsAWarning() throws Exception {
+    found();
+    try (CapturedLog log = new CapturedLog()) {
+      move(
+          3,
+          new Moved(
+              table(""),
+              "CREATE TABLE seen (name TEXT PRIMARY KEY) WITHOUT ROWID",
+              "CREATE TRIGGER note AFTER INSERT ON names BEGIN INSERT INTO seen VALUES (NEW.name); END"));
+      assertThat(log.text()).containsIgnoringCase("a trigger on names");
+    }
+  }
+
+  @Test
   void idsThatTheImportGivesAreEqual() throws Exception {
     found();
     for (long id = 3; id >= 1; id--) {

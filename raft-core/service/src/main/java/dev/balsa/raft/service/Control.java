@@ -48,6 +48,9 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
    */
   @Nullable Thread caller;
 
+  /** Whether {@code importState} is running. */
+  boolean isImporting;
+
   /** Counts the calls of the application's code. Not replicated. */
   long calls;
 

@@ -27,9 +27,17 @@ public interface Timed {
    * <p>In a client's read it also includes the time since the last entry. Reads on different
    * members can then differ by about a second, and a read can pass a deadline shortly before {@link
    * #onTime} runs.
+   *
+   * @throws IllegalStateException in {@code importState}
    */
   default Instant now() {
-    return Instant.ofEpochMilli(Control.of(this).now());
+    var control = Control.of(this);
+    // Each member imports a snapshot of another time, so the replicas would differ.
+    if (control.isImporting) {
+      throw new IllegalStateException(
+          "importState calls now(), which differs between the members; take the time from the state");
+    }
+    return Instant.ofEpochMilli(control.now());
   }
 
   /**

@@ -223,7 +223,9 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
       replace(
           () -> {
             if (importsState()) {
+              control.isImporting = true;
               importWithState(in, rows, index);
+              control.isImporting = false;
               control.load(imported); // the database that was replaced may have had other steps
             } else {
               aroundImport(() -> readingSnapshot(() -> importDatabase(in, rows, index)));
@@ -238,6 +240,7 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
     } catch (Exception e) {
       throw asIoException(e);
     } finally {
+      control.isImporting = false;
       control.caller = outer;
     }
   }
