@@ -242,7 +242,7 @@ final class Connection implements StreamObserver<ResponseBatch> {
     }
     if (!batch.getQueryRecords().isEmpty() || !batch.getAnswerRecords().isEmpty()) {
       QueryShapes described = QueryShapes.of(batch.getQueryRecords(), batch.getAnswerRecords());
-      serverShapes = described.equals(hosts.ownShapes) ? QueryShapes.UNKNOWN : described;
+      serverShapes = described.without(hosts.ownShapes);
     }
     for (Response response : batch.getResponsesList()) {
       if (Liveness.answersPing(response)) {

@@ -88,6 +88,10 @@ final class Misreading {
   private @Nullable String walkContainer(Shape written, Shape read, Shape inWriter, Shape inReader)
       throws IOException {
     List<Part> own = written.parts();
+    if (own.isEmpty()) {
+      // Its elements would consume no bytes, so the value's length would not bound the loop.
+      throw new IOException("a container has no type argument");
+    }
     List<Part> other = read.parts().size() == own.size() ? read.parts() : own;
     int count = written.name().equals("Optional") ? in.readUnsignedByte() : in.readInt();
     String found = null;
@@ -107,16 +111,20 @@ final class Misreading {
     Part ownInReader = read.part(own.name());
     Part otherInWriter = written.part(other.name());
     return (ownInReader != null && otherInWriter != null)
-        || isSameComponent(own, ownInReader)
-        || isSameComponent(other, otherInWriter);
+        || isSameComponent(own, ownInReader, other)
+        || isSameComponent(other, otherInWriter, own);
   }
 
   /** A rename may pass a name on to a component of another type or version. */
-  private static boolean isSameComponent(Part part, @Nullable Part namesake) {
-    return namesake != null
-        && namesake.since() == part.since()
-        && namesake.shape().kind() == part.shape().kind()
-        && !isRetyped(part.shape(), namesake.shape());
+  private static boolean isSameComponent(Part part, @Nullable Part namesake, Part atItsPosition) {
+    if (namesake == null || namesake.since() != part.since()) {
+      return false;
+    }
+    Shape type = part.shape();
+    if (type.kind() != Kind.SCALAR && type.equals(atItsPosition.shape())) {
+      return type.equals(namesake.shape());
+    }
+    return type.kind() == namesake.shape().kind() && !isRetyped(type, namesake.shape());
   }
 
   private static boolean isRetyped(Shape one, Shape other) {

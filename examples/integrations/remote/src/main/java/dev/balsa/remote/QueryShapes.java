@@ -37,6 +37,13 @@ record QueryShapes(Shape queries, Shape answers) {
     }
   }
 
+  /** Drops each shape that the other side shares, so that its values are not parsed twice. */
+  QueryShapes without(QueryShapes other) {
+    return new QueryShapes(
+        queries.equals(other.queries) ? Shape.OPAQUE : queries,
+        answers.equals(other.answers) ? Shape.OPAQUE : answers);
+  }
+
   /** The refusal of this client's query or watch if that server misreads it; otherwise null. */
   @Nullable Failure checkQuery(QueryShapes server, RequestOrBuilder request) {
     ByteString query = request.hasWatch() ? request.getWatch().getQuery() : request.getQuery();

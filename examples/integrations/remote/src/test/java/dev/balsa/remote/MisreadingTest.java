@@ -2,14 +2,18 @@
 package dev.balsa.remote;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import com.google.protobuf.ByteString;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Since;
+import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shaped;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.net.URI;
+import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.time.LocalDate;
 import java.util.List;
 import java.util.Map;
@@ -50,6 +54,14 @@ class MisreadingTest {
   record Rich(URI link, LocalDate id, Set<Long> counts, String text) {}
 
   record Fractions(String id, long day, List<Double> counts, byte[] text) {}
+
+  record Order(List<String> items, List<Long> amounts) {}
+
+  record RenamedOrder(List<String> names, List<Long> items) {}
+
+  record Route(Size from, Size to) {}
+
+  record ShiftedRoute(Size via, Size from) {}
 
   @SuppressWarnings("unchecked")
   private static <T> byte[] encode(T value) {
@@ -104,6 +116,38 @@ class MisreadingTest {
   void aDifferenceThatTheValueDoesNotContainPasses() throws IOException {
     assertReadCorrectly(new Grown(1, 2, 0, 0), GrownSwapped.class);
     assertReadCorrectly(sizes(List.of(Optional.empty())), SwappedSizes.class);
+  }
+
+  @Test
+  void aNameMayPassToAComponentOfAnotherListType() throws IOException {
+    assertReadCorrectly(new Order(List.of("a"), List.of(1L)), RenamedOrder.class);
+    assertReadCorrectly(new RenamedOrder(List.of("a"), List.of(1L)), Order.class);
+    assertThat(find(new Route(new Size(1, 2), new Size(3, 4)), ShiftedRoute.class))
+        .contains("ShiftedRoute(");
+  }
+
+  @Test
+  void aContainerWithoutATypeArgumentDoesNotOccupyTheClient() {
+    Shape empty = new Shape(Shape.Kind.CONTAINER, "List", List.of());
+    Shape lists = new Shape(Shape.Kind.CONTAINER, "List", List.of(new Shape.Part("", 1, empty)));
+    ByteBuffer counts = ByteBuffer.allocate(4096);
+    while (counts.hasRemaining()) {
+      counts.putInt(Integer.MAX_VALUE);
+    }
+    ByteString value = ByteString.copyFrom(counts.array());
+    assertTimeoutPreemptively(
+        Duration.ofSeconds(20), () -> assertThat(Misreading.find(value, lists, lists)).isNull());
+  }
+
+  @Test
+  void onlyTheShapeThatDiffersIsKept() {
+    Shape size = ((Shaped) Codec.of(Size.class)).shape();
+    Shape swapped = ((Shaped) Codec.of(Swapped.class)).shape();
+    QueryShapes own = new QueryShapes(size, size);
+    assertThat(new QueryShapes(swapped, size).without(own))
+        .isEqualTo(new QueryShapes(swapped, Shape.OPAQUE));
+    assertThat(new QueryShapes(size, swapped).without(own))
+        .isEqualTo(new QueryShapes(Shape.OPAQUE, swapped));
   }
 
   @Test
