@@ -18,22 +18,12 @@ import org.slf4j.LoggerFactory;
  * <p><b>Threads.</b> The one that writes the view.
  */
 @NullMarked
-final class TableHashes {
+record TableHashes(long group, long index, @Nullable MessageDigest digest) {
   /** For a group whose replicas are not known to differ. It neither hashes nor logs. */
   static final TableHashes OFF = new TableHashes(0, 0, null);
 
   private static final Logger LOG = LoggerFactory.getLogger(TableHashes.class);
   private static final int SHOWN_BYTES = 8;
-
-  private final long group;
-  private final long index;
-  private final @Nullable MessageDigest digest;
-
-  private TableHashes(long group, long index, @Nullable MessageDigest digest) {
-    this.group = group;
-    this.index = index;
-    this.digest = digest;
-  }
 
   static TableHashes at(long group, long index) {
     return new TableHashes(group, index, Schema.sha256());
@@ -49,7 +39,7 @@ final class TableHashes {
     if (digest != null) {
       buffer.flush();
       String hash = HexFormat.of().formatHex(digest.digest(), 0, SHOWN_BYTES);
-      LOG.info("table hash of group {} at index {}: {} {}", group, index, quotedName, hash);
+      LOG.warn("table hash of group {} at index {}: {} {}", group, index, quotedName, hash);
     }
   }
 }
