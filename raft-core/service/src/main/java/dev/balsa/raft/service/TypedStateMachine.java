@@ -207,7 +207,13 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
     }
     S state = StateScope.read(rows.featureLevel(), () -> states.read(in));
     Encoding.requireEnd(in);
-    restoreState(state);
+    // A state may hold bytes that its codec has encoded, and that only restoreState decodes.
+    StateScope.decoding(
+        rows.featureLevel(),
+        () -> {
+          restoreState(state);
+          return state;
+        });
     table.restore(rows);
     control.publish();
   }

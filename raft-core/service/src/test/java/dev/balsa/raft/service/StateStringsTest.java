@@ -101,6 +101,37 @@ class StateStringsTest {
   }
 
   @Test
+  void restoreStateCanDecodeWhatTheCodecHasEncoded() throws IOException {
+    class Late extends TypedStateMachine<String, String, byte[]> {
+      String text = "";
+
+      Late() {
+        super(Codec.STRING, Codec.STRING, Codec.BYTES);
+      }
+
+      @Override
+      protected String apply(String command, long index) {
+        return command;
+      }
+
+      @Override
+      protected byte[] state() {
+        return Codec.STRING.encode(text);
+      }
+
+      @Override
+      protected void restoreState(byte[] state) {
+        text = Codec.STRING.decode(state);
+      }
+    }
+    Codec<String> wrapping =
+        Codec.of((value, out) -> Codec.BYTES.write(Codec.STRING.encode(value), out), in -> "");
+    Late machine = new Late();
+    machine.restore(new ByteArrayInputStream(holder(8, wrapping, HALF).bytes()));
+    assertThat(machine.text).isEqualTo(HALF);
+  }
+
+  @Test
   void validTextKeepsItsBytesAndASurrogateTakesThree() throws IOException {
     assertThat(hexOf(stateOf(8, EMOJI + "\uFFFD")))
         .isEqualTo(hexOf(stateOf(7, EMOJI + "\uFFFD")))

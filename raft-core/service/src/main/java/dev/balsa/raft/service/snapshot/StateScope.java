@@ -64,10 +64,15 @@ public final class StateScope {
 
   /** Reads a state that was written at this level, as {@link SnapshotMode#read} does. */
   public static <S> S read(int level, SnapshotMode.Reader<S> state) throws IOException {
+    return decoding(level, () -> SnapshotMode.read(state));
+  }
+
+  /** Runs code that may decode parts of a state that was written at this level. */
+  public static <S> S decoding(int level, SnapshotMode.Reader<S> code) throws IOException {
     boolean outer = READS_ANY_STRING.get();
     READS_ANY_STRING.set(ANY_STRING_IN_STATE.isOn(level));
     try {
-      return SnapshotMode.read(state);
+      return code.read();
     } finally {
       READS_ANY_STRING.set(outer);
     }
