@@ -226,7 +226,7 @@ groups:
         for: 15m
         labels: {severity: warning, problem: disk-failing}
         annotations:
-          summary: "{{ $labels.instance }}: snapshots fail in {{ $value }} group(s)"
+          summary: "{{ $labels.instance }}: snapshots fail in {{ $value }} group(s), because of the disk or the state's codec"
           description: "Run balsa-admin status, and do what it says."
           runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#disk-failing"
 

@@ -45,7 +45,7 @@ public record Step(Action action, List<Long> groups, List<Long> hosts, long numb
     CHECK_DISK("check the disk of %s; the log there names the fault"),
     DEPLOY_FIX("restart %s with corrected code; 'balsa-admin halted' shows the exception"),
     CORRECT_STATE(
-        "replace that value with a command, or restart %s with a corrected state() or codec; the log there shows the exception"),
+        "replace that value with a command, or restart %s with a state() or codec that restores it exactly; the log there shows the exception"),
     FORCE(
         "stop all hosts, run 'wal force-membership DIR' on %s, start it, and start the others empty with join; running clients are locked out, and indexes can be reused"),
     RECOVER_ALONE(

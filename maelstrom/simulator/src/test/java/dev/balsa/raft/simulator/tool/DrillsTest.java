@@ -49,7 +49,7 @@ class DrillsTest {
     // The simulated operator repeats a copy by itself. ShardCopyTest checks the diagnosis.
     undrilled.remove("problem-" + ProblemKind.COPYING);
     undrilled.remove("problem-" + ProblemKind.COPY_STALLED);
-    // Drills run at the newest level. UnencodableStateTest follows each piece of this advice.
+    // The simulated machines' codecs never fail. UnencodableStateTest follows this advice.
     undrilled.remove("problem-" + ProblemKind.STATE_UNENCODABLE);
     for (int i = 0; i < drills.size(); i++) {
       // The later drills get even seeds, which have databases.
