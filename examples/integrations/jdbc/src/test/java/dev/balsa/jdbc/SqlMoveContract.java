@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.contract.ManualCluster;
 import dev.balsa.contract.MoveContract;
+import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.HaltedEntry;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Migration;

@@ -28,9 +28,9 @@ public interface Codec<T> {
   Codec<byte[]> BYTES = of(Encoding::writeBytes, Encoding::readBytes);
 
   /**
-   * UTF-8, as {@link #BYTES}. Malformed text is refused, never replaced. Only a typed machine's state
-   * may have unpaired surrogates, in its snapshots and state checks from feature level 8. Decode it
-   * on the calling thread, before {@code restoreState} returns.
+   * UTF-8, as {@link #BYTES}. Malformed text is refused, never replaced. Only a typed machine's
+   * state may have unpaired surrogates, in its snapshots and state checks from feature level 8.
+   * Decode it on the calling thread, before {@code restoreState} returns.
    */
   Codec<String> STRING = of(Encoding::writeString, Encoding::readString);
 

@@ -16,6 +16,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.charset.MalformedInputException;
 import java.nio.file.Path;
@@ -121,7 +122,11 @@ class StateStringsTest {
 
       @Override
       protected void restoreState(byte[] state) {
-        text = Codec.STRING.decode(state);
+        try {
+          text = Codec.STRING.decode(state);
+        } catch (IOException e) {
+          throw new UncheckedIOException(e);
+        }
       }
     }
     Codec<String> wrapping =
