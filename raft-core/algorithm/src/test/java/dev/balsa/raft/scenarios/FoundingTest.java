@@ -41,6 +41,20 @@ import org.junit.jupiter.api.Test;
 
 /** How a group gets its founding id, and what its first election needs. */
 class FoundingTest {
+  @Test
+  void onlyTheMarkedSuccessorIsACopy() {
+    Founding first = new Founding(7, 1);
+    Founding restored = first.successor(100, 1);
+    Founding copy = restored.asCopy();
+
+    assertThat(copy.isCopy()).isTrue();
+    assertThat(copy.id()).isEqualTo(restored.id());
+    assertThat(restored.isCopy()).isFalse();
+    assertThat(copy.successor(copy.index(), 2).isCopy()).isFalse();
+    // In the first generation, the bit is a part of an ordinary index.
+    assertThat(first.asCopy().isCopy()).isFalse();
+  }
+
   private static TestNode commit(TestNode leader) {
     return leader.receive(leader.peer(2).accepts(leader.term(), leader.status().last().index()));
   }
