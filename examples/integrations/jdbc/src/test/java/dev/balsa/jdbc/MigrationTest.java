@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.contract.ManualCluster;
-import dev.balsa.contract.Visit;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RefusedException;
@@ -14,13 +13,11 @@ import dev.balsa.raft.service.GroupSettings;
 import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.TypedClient;
-import dev.balsa.raft.service.Versioned;
 import dev.balsa.raft.simulator.kit.TestMachine;
 import dev.balsa.raft.spi.MigrationControl;
 import java.nio.file.Path;
 import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -202,48 +199,6 @@ class MigrationTest {
     test.restart(code(Migration.sql(2, insert, "UPDATE users SET email = last_insert_rowid()")));
     test.raiseVersion(2);
     assertThat(rows("SELECT email FROM users")).containsExactly("7", "7", "7");
-  }
-
-  /** The example of docs/3-build/databases.md. */
-  private static final class NewVisits extends Visits implements Versioned {
-    NewVisits() {
-      super(SqlDatabase.sqlite());
-    }
-
-    @Override
-    public int supportedVersion() {
-      return 2;
-    }
-
-    @Override
-    public List<Migration> migrations() {
-      return List.of(
-          Migration.sql(
-              2,
-              "ALTER TABLE users ADD COLUMN login VARCHAR",
-              "UPDATE users SET login = LOWER(name)",
-              "CREATE UNIQUE INDEX one_login ON users (login)"));
-    }
-
-    @Override
-    protected Long apply(Visit visit, long index) {
-      long count = super.apply(visit, index);
-      if (version() >= 2) {
-        update("UPDATE users SET login = LOWER(name) WHERE name = ?", visit.user());
-      }
-      return count;
-    }
-  }
-
-  @Test
-  void theManualsExampleBackfillsAndThenEnforcesItsKey() {
-    try (var visits = TestMachine.start(Visit.CODEC, () -> new Visits(SqlDatabase.sqlite()))) {
-      visits.apply(new Visit("Alice", Duration.ofDays(1)));
-      visits.restart(NewVisits::new);
-      visits.raiseVersion(2);
-      assertThatThrownBy(() -> visits.apply(new Visit("ALICE", Duration.ofDays(1))))
-          .hasMessageContaining("one_login");
-    }
   }
 
   @Test

@@ -15,10 +15,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Simulates the example in docs/3-build/databases.md with the preset, as that page advises to run
- * it.
- */
+/** Simulates {@link Visits} with the preset, and checks its replies against a model. */
 @Tag("slow")
 class SimulatedVisitsTest {
   /** The input is the number of visits that a call adds. */

@@ -7,7 +7,7 @@ import dev.balsa.raft.service.Timed;
 import java.time.Instant;
 import java.util.Optional;
 
-/** The example in docs/3-build/databases.md. */
+/** Counts visits on SQLite or H2, for the tests that every database must pass. */
 class Visits extends JdbcMachine<Visit, Long> implements Timed {
   Visits(SqlDatabase database) {
     super(
