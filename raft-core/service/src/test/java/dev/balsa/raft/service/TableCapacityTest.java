@@ -46,7 +46,7 @@ class TableCapacityTest {
   private final Random random = new Random(1);
 
   @ParameterizedTest
-  @CsvSource({"100, 128, 4-operate/deployment.md", "1000, 1024, 3-build/typed-commands.md"})
+  @CsvSource({"100, 128, 4-operate/deployment.md", "1000, 1024, 5-reference/configuration.md"})
   @Tag("slow")
   void aDayOfKeys(int perSecond, long mebibytes, String page) {
     assertThat(MANUAL.resolve(page)).content().contains("--max-bytes " + mebibytes + "MiB");
