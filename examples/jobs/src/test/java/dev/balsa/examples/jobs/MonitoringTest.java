@@ -77,14 +77,11 @@ class MonitoringTest {
               values -> {
                 assertThat(values.keySet())
                     .containsAll(gauges.stream().map(MonitoringTest::series).toList());
-                // These two series are registered in the background, so the first scrape may lack
-                // them.
-                return values.keySet().stream()
-                        .anyMatch(
-                            name ->
-                                name.startsWith("balsa_type_runs_total{") && name.contains("query"))
-                    && values.keySet().stream()
-                        .anyMatch(name -> name.startsWith("jvm_gc_pause_seconds_max{"))
+                // These series are registered in the background and one by one, so a scrape may
+                // lack any of them.
+                return has(values, "balsa_type_runs_total{", "query")
+                    && has(values, "balsa_type_seconds_total{", "query")
+                    && has(values, "jvm_gc_pause_seconds_max{", TARGET)
                     && gauges.stream().allMatch(gauge -> values.get(series(gauge)).equals("0.0"));
               });
       // Only a service with one group has a schedule; BackupScheduleTest checks these names.
@@ -116,6 +113,11 @@ class MonitoringTest {
     // The heap is this test's, with its garbage.
     values.replace(series("heap_live_percent"), "10");
     return values;
+  }
+
+  private static boolean has(Map<String, String> values, String prefix, String label) {
+    return values.keySet().stream()
+        .anyMatch(name -> name.startsWith(prefix) && name.contains(label));
   }
 
   private static String series(String name) {
