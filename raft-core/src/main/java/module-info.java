@@ -31,6 +31,7 @@ module dev.balsa.raft {
       dev.balsa.remote,
       dev.balsa.server;
   exports dev.balsa.raft.service.shape to
+      dev.balsa.raft.simulator,
       dev.balsa.remote;
   exports dev.balsa.raft.service.snapshot to
       dev.balsa.raft.simulator;

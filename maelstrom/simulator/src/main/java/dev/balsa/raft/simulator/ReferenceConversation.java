@@ -59,7 +59,7 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
   private final Codec<C> codec;
   private final Draw.Generator<C> generator;
   private final List<Draw.Generator<QueryDraw<M>>> queries;
-  private final EarlierResults earlier = new EarlierResults();
+  private final EarlierResults earlier;
   private final Map<CallLedger.Command, Draw<C>> sent = new LinkedHashMap<>();
   private final Rollout<Applied<R>> rollout;
   private final Verdict verdict = new Verdict(this::onViolation);
@@ -77,7 +77,8 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
       Codec<C> codec,
       Draw.Generator<C> generator,
       Rollout<Applied<R>> rollout,
-      OutcomeCounts outcomes) {
+      OutcomeCounts outcomes,
+      long seed) {
     this.codec = codec;
     this.generator = generator;
     this.queries = spec.queries();
@@ -85,6 +86,9 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
     this.reference =
         new ReferenceCheck<>(
             spec.machines(), olderMachines, spec.rules(), spec.warnings(), verdict);
+    this.earlier =
+        new EarlierResults(reference.machine().machineControl().orElseThrow()::nowMillis);
+    earlier.begin(seed);
     this.outcomes = outcomes;
     this.timeline = new Timeline(reference.machine());
     this.ledger = new CallLedger(verdict);
@@ -120,7 +124,9 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
       return new Read(
           queries.isEmpty()
               ? null
-              : queries.get(chance.below(queries.size())).next(chance, earlier::pick));
+              : queries
+                  .get(chance.below(queries.size()))
+                  .next(chance, earlier::pick, earlier.newContext()));
     }
     for (int draws = 1; ; draws++) {
       Draw<C> draw = new Draw<>(generator, codec, chance, earlier);

@@ -23,7 +23,11 @@ final class ReportText {
 
   static String of(SimulationReport report) {
     ReportText text = new ReportText(report);
-    text.addFigures();
+    if (report.seeds() == 0 && !report.outcomes().isEmpty()) {
+      text.add("Searched the machine alone, without a cluster or faults");
+    } else {
+      text.addFigures();
+    }
     text.addOutcomes();
     text.addChecks();
     text.addExcuses();

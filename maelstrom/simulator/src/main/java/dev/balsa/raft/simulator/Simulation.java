@@ -86,6 +86,27 @@ public final class Simulation<R> {
   }
 
   /**
+   * A simulation of a typed state machine that needs no model and no generator: the commands are
+   * derived from their records.
+   *
+   * <p>Every type of command is sent. Most values come from small pools, and from earlier commands
+   * and results with a similar name or the same type. Some are awkward: empty, negative, very
+   * large, or with an emoji. A value that a record's constructor or a mapping rejects is drawn
+   * again, and {@link TypedSimulation#values(Class, Function) values} replaces what is drawn. A
+   * seed gives the same commands on every JVM, but may give others in another release of Balsa.
+   *
+   * @param machines returns a new machine for each member and each start
+   * @param codec the machine's codec of commands, from {@link Codec#of(Class)} or {@code
+   *     Protocol.of}
+   * @throws IllegalArgumentException if it is a custom codec, which needs {@linkplain #of(Supplier,
+   *     Codec, Function) a generator}; or for that method's reasons
+   */
+  public static <C, R, M extends TypedMachine<C, R>> TypedSimulation<C, R, M> of(
+      Supplier<M> machines, Codec<C> codec) {
+    return new TypedSimulation<>(machines, codec, null);
+  }
+
+  /**
    * A simulation of a typed state machine that needs no model: the reference is the same machine,
    * run without faults.
    *
@@ -98,7 +119,7 @@ public final class Simulation<R> {
    */
   public static <C, R, M extends TypedMachine<C, R>> TypedSimulation<C, R, M> of(
       Supplier<M> machines, Codec<C> codec, Function<Chance, ? extends C> commands) {
-    return new TypedSimulation<>(machines, codec, commands);
+    return new TypedSimulation<>(machines, codec, Objects.requireNonNull(commands, "commands"));
   }
 
   /**

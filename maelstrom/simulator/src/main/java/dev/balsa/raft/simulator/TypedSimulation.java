@@ -7,6 +7,8 @@ import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.service.TypedStateMachine;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.cluster.Rollout;
+import dev.balsa.raft.simulator.derive.DerivedGenerator;
+import dev.balsa.raft.simulator.derive.Replacements;
 import dev.balsa.raft.simulator.lint.CallScan;
 import dev.balsa.raft.simulator.lint.Warning;
 import dev.balsa.raft.simulator.lint.Warnings;
@@ -38,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * Simulates one group of a typed state machine with the preset, and needs no model.
  *
  * <pre>{@code
- * Simulation.of(Desk::new, Desk.COMMANDS, chance -> new Join("c" + chance.below(50)))
+ * Simulation.of(Desk::new, Desk.COMMANDS)
  *     .query(Desk::waiting)
  *     .invariant("at most 50 wait", desk -> desk.waiting().size() <= 50)
  *     .failOnWarnings()
@@ -110,11 +112,16 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
   private final Supplier<M> machines;
   private final Codec<C> codec;
   private final Draw.Generator<C> generator;
+  private final boolean derivesCommands;
   private final Simulation<Applied<R>> settings;
   private final Rollout.Code<Applied<R>> current;
   private final List<Draw.Generator<QueryDraw<M>>> queries = new ArrayList<>();
   private final List<Rule<M>> invariants = new ArrayList<>();
   private final Warnings warnings = new Warnings();
+  private final Replacements replacements = new Replacements();
+
+  /** The generators of commands and queries that are derived from a codec. */
+  private final List<DerivedGenerator<?>> derived = new ArrayList<>();
 
   /** The lowest application version that a command of the generator needs. */
   private final int lowestVersion;
@@ -123,12 +130,18 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
   private Rollout.@Nullable Code<Applied<R>> older;
   private boolean isMove;
 
-  TypedSimulation(Supplier<M> machines, Codec<C> codec, Function<Chance, ? extends C> generator) {
+  /** Derives the commands if {@code written} is null. */
+  TypedSimulation(
+      Supplier<M> machines, Codec<C> codec, @Nullable Function<Chance, ? extends C> written) {
     this.machines = Objects.requireNonNull(machines, "machines");
     this.codec = Objects.requireNonNull(codec, "codec");
-    Objects.requireNonNull(generator, "commands");
+    Draw.Generator<? extends C> commands =
+        written == null
+            ? derive(codec, "Simulation.of(machines, codec, chance -> command)")
+            : adapt(written);
     this.generator =
-        (random, earlier) -> requireEncodable(generator.apply(new Chance(random, earlier)));
+        (random, earlier, context) -> requireEncodable(commands.next(random, earlier, context));
+    this.derivesCommands = written == null;
     this.settings =
         Simulation.<Applied<R>>of(machines)
             .preset()
@@ -136,8 +149,18 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
             .duration(Duration.ofSeconds(20))
             .clients(8);
     this.current = new Rollout.Code<>(machines, versionOf(machines));
-    this.lowestVersion = sampleLowestVersion();
+    this.lowestVersion = written == null ? derived.get(0).lowestVersion() : sampleLowestVersion();
     requireCommandsFor(current.version(), "machine");
+  }
+
+  private <T> DerivedGenerator<T> derive(Codec<T> from, String remedy) {
+    DerivedGenerator<T> values = new DerivedGenerator<>(from, replacements, remedy);
+    derived.add(values);
+    return values;
+  }
+
+  private static <T> Draw.Generator<T> adapt(Function<Chance, ? extends T> written) {
+    return (random, earlier, context) -> written.apply(new Chance(random, earlier));
   }
 
   private static int versionOf(Supplier<? extends TypedMachine<?, ?>> machines) {
@@ -176,7 +199,8 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
 
   /** A command as at the start of a run. */
   private C sample(SeededRandom random) {
-    return generator.next(random, new EarlierResults()::pick);
+    EarlierResults none = new EarlierResults(() -> 0);
+    return generator.next(random, none::pick, none.newContext());
   }
 
   private int sampleLowestVersion() {
@@ -204,7 +228,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
   public TypedSimulation<C, R, M> query(Query<? super M> query) {
     Objects.requireNonNull(query, "query");
     QueryDraw<M> fixed = new QueryDraw<>("query " + (queries.size() + 1), null, query::ask);
-    queries.add((random, earlier) -> fixed);
+    queries.add((random, earlier, context) -> fixed);
     return this;
   }
 
@@ -219,13 +243,64 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
       Handler<? super M, Q> handler, Function<Chance, ? extends Q> requests) {
     Objects.requireNonNull(handler, "handler");
     Objects.requireNonNull(requests, "requests");
+    return addQueries(handler, TypedSimulation.<Q>adapt(requests));
+  }
+
+  /**
+   * As {@link #query(Handler, Function)}, for queries that are derived from their records as
+   * {@linkplain Simulation#of(Supplier, Codec) commands} are: {@code queries(Orders::answer,
+   * PROTOCOL.queries())}.
+   *
+   * @throws IllegalArgumentException if it is a custom codec
+   */
+  public <Q> TypedSimulation<C, R, M> queries(Handler<? super M, Q> handler, Codec<Q> codec) {
+    Objects.requireNonNull(handler, "handler");
+    Objects.requireNonNull(codec, "codec");
+    Draw.Generator<Q> requests = derive(codec, "query(handler, chance -> query)");
+    // The search seeds queries by the log index alone, so every run would ask the same ones.
+    return addQueries(
+        handler,
+        (random, earlier, context) ->
+            requests.next(
+                SeededRandom.ofSeed(random.nextLong() + context.runSeed()), earlier, context));
+  }
+
+  private <Q> TypedSimulation<C, R, M> addQueries(
+      Handler<? super M, Q> handler, Draw.Generator<Q> requests) {
     String name = "query " + (queries.size() + 1);
     queries.add(
-        (random, earlier) -> {
-          Q request = requests.apply(new Chance(random, earlier));
+        (random, earlier, context) -> {
+          Q request = requests.next(random, earlier, context);
           Objects.requireNonNull(request, "the generator returned null");
           return new QueryDraw<>(name, request, machine -> handler.answer(machine, request));
         });
+    return this;
+  }
+
+  /**
+   * Replaces the values of a type wherever derived commands and queries declare it, as in {@code
+   * values(Currency.class, chance -> Currency.getInstance("EUR"))}. A mapping or constructor that
+   * rejects all drawn values needs this. The type may be that of a whole command, and a primitive
+   * type and its wrapper count as one. {@link #check} throws if the type does not occur.
+   *
+   * @param values takes all randomness from its argument, and never returns null
+   */
+  public <T> TypedSimulation<C, R, M> values(Class<T> type, Function<Chance, ? extends T> values) {
+    replacements.put(type, adapt(Objects.requireNonNull(values, "values")));
+    return this;
+  }
+
+  /**
+   * As {@link #values(Class, Function)}, for one component of a record: {@code
+   * values(Acquire.class, "leaseSeconds", chance -> chance.between(1, 5))}. It takes precedence
+   * over the values of the component's type. An {@code int} and a {@code long} stand for each
+   * other.
+   *
+   * @throws IllegalArgumentException if the record has no such component
+   */
+  public TypedSimulation<C, R, M> values(
+      Class<? extends Record> owner, String component, Function<Chance, ?> values) {
+    replacements.put(owner, component, adapt(Objects.requireNonNull(values, "values")));
     return this;
   }
 
@@ -254,8 +329,8 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
    *   <li>A query changes the saved state, or a later command changes a result.
    *   <li>A type of command is always rejected, or no command changes the state.
    *   <li>All seeds pass, but the search on the machine alone fails. That is always a failure with
-   *       an {@link #invariant}, or if the machine throws and the generator has no state of its
-   *       own.
+   *       an {@link #invariant} or derived values, or if the machine throws and the generator has
+   *       no state of its own.
    * </ul>
    */
   public TypedSimulation<C, R, M> failOnWarnings() {
@@ -367,20 +442,59 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
    *
    * @return a report whose text says what was tested, and what was not
    * @throws SimulationFailure at the first run that violates a property
-   * @throws IllegalArgumentException if the codec refuses one of the generator's commands
+   * @throws IllegalArgumentException if the codec refuses one of the generator's commands, or a
+   *     constructor or mapping rejects all derived values
    */
   public SimulationReport check() {
+    return scanAndCheck(
+        outcomes -> isReplay() ? checkSeeds(outcomes) : searchAndCheckSeeds(outcomes));
+  }
+
+  /**
+   * Scans the machine's class files and searches without faults, as {@link #check} does first. It
+   * starts no cluster and takes a few seconds, so it suits every edit. It cannot find a mistake
+   * that needs a fault, such as an instance field of a machine with a database. Of the cluster's
+   * settings it uses only {@link #firstSeed}.
+   *
+   * @return a report with the outcomes of the commands and the warnings; its other counts are 0
+   * @throws SimulationFailure at the first run that violates a property
+   * @throws IllegalArgumentException as {@link #check} does
+   */
+  public SimulationReport checkWithoutFaults() {
+    return scanAndCheck(
+        outcomes -> {
+          Counterexample found = newSearch(outcomes).run(settings.firstSeed());
+          if (found != null) {
+            throw SimulationFailure.ofSearch(settings.firstSeed(), found);
+          }
+          outcomes.warnOfRejectedTypes(new OutcomeCounts(), warnings, derivesCommands);
+          return SimulationReport.NONE;
+        });
+  }
+
+  private SimulationReport scanAndCheck(Function<OutcomeCounts, SimulationReport> runs) {
+    prepareGenerators();
     scanClassFiles();
     maybeFailOnWarnings();
     OutcomeCounts outcomes = new OutcomeCounts();
     SimulationReport report;
     try {
-      report = isReplay() ? checkSeeds(outcomes) : searchAndCheckSeeds(outcomes);
+      report = runs.apply(outcomes);
       maybeFailOnWarnings();
     } finally {
       warnings.print();
     }
     return report.with(outcomes.byType(), warnings.drain());
+  }
+
+  private void prepareGenerators() {
+    derived.forEach(DerivedGenerator::prepare);
+    replacements.requireAllUsed();
+  }
+
+  private Search<C, R, M> newSearch(OutcomeCounts outcomes) {
+    int olderVersion = older == null ? 0 : older.version();
+    return new Search<>(spec(), codec, generator, olderVersion, derivesCommands, outcomes);
   }
 
   private static boolean isReplay() {
@@ -398,8 +512,8 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
   }
 
   private SimulationReport searchAndCheckSeeds(OutcomeCounts outcomes) {
-    Search<C, R, M> search =
-        new Search<>(spec(), codec, generator, older == null ? 0 : older.version());
+    OutcomeCounts searched = new OutcomeCounts();
+    Search<C, R, M> search = newSearch(searched);
     Warning finding;
     SimulationReport report;
     if (isStrict() || isGeneratorRepeatable()) {
@@ -412,7 +526,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
       finding = runSearch(search, /* failsIfThrown= */ false);
     }
     if (finding == null) {
-      outcomes.warnOfRejectedTypes(search.outcomes(), warnings);
+      outcomes.warnOfRejectedTypes(searched, warnings, derivesCommands);
     } else {
       warnings.add(finding);
     }
@@ -421,7 +535,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
 
   /** Any other test may have been written for a release without the search. */
   private boolean isStrict() {
-    return warnings.areFatal() || !invariants.isEmpty();
+    return warnings.areFatal() || !invariants.isEmpty() || !derived.isEmpty();
   }
 
   /** Whether the generator's commands follow from its argument alone. */
@@ -485,13 +599,15 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
    * does not scan, search or shrink.
    */
   public SeedResult run(long seed) {
+    prepareGenerators();
     return run(settings, seed, new OutcomeCounts()).result();
   }
 
   private FailedSeed.Run run(Simulation<Applied<R>> simulation, long seed, OutcomeCounts outcomes) {
     Rollout<Applied<R>> rollout = new Rollout<>(older, current, isMove, lowestVersion);
     try (var conversation =
-        new ReferenceConversation<>(spec(), olderMachines, codec, generator, rollout, outcomes)) {
+        new ReferenceConversation<>(
+            spec(), olderMachines, codec, generator, rollout, outcomes, seed)) {
       SeedResult result =
           simulation.run(seed, rollout::newMachine, conversation, conversation::begin);
       return new FailedSeed.Run(result, conversation.timeline());

@@ -39,6 +39,7 @@ class LayersTest {
               ".host",
               ".network",
               ".disk",
+              ".derive",
               ".search",
               ".service",
               ".lint",

@@ -118,7 +118,7 @@ final class DerivedCodecs {
     private final boolean hasVersions;
     private final int newestComponent;
     private final Set<Mapping<?>> mappings;
-    private final IdentityHashMap<Shape, Codec<?>> byShape = new IdentityHashMap<>();
+    private final IdentityHashMap<Shape, Derived> byShape = new IdentityHashMap<>();
 
     Root(Class<T> type, Derived derived, boolean hasVersions, Set<Mapping<?>> mappings) {
       this.type = type;
@@ -130,13 +130,23 @@ final class DerivedCodecs {
     }
 
     private void index(Derived part) {
-      byShape.putIfAbsent(part.shape(), part.codec()); // a mapping shares its stored type's shape
+      byShape.putIfAbsent(part.shape(), part); // a mapping shares its stored type's shape
       part.parts().forEach(this::index);
     }
 
     @Override
     public void check(Shape part, byte[] value) throws IOException {
-      Objects.requireNonNull(byShape.get(part)).decode(value);
+      Objects.requireNonNull(byShape.get(part)).codec().decode(value);
+    }
+
+    @Override
+    public Class<?> typeOf(Shape part) {
+      return Objects.requireNonNull(byShape.get(part)).type();
+    }
+
+    @Override
+    public byte[] encode(Shape part, Object value) {
+      return Objects.requireNonNull(byShape.get(part)).codec().encode(value);
     }
 
     @Override

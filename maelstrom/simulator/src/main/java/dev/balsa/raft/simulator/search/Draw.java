@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class Draw<C> {
-  /** The user's generator of commands or queries. */
+  /** A written or derived generator of commands or queries. */
   public interface Generator<T> {
-    T next(SeededRandom random, Picker earlier);
+    T next(SeededRandom random, Picker earlier, DrawContext context);
   }
 
   /** A command and its encoding. */
@@ -32,6 +32,7 @@ public final class Draw<C> {
   private final Codec<C> codec;
   private final SeededRandom start;
   private final C command;
+  final DrawContext context;
 
   /** For each pick, the step whose result it got; null if there was none. */
   private final List<@Nullable Draw<?>> sources = new ArrayList<>();
@@ -41,13 +42,14 @@ public final class Draw<C> {
     this.generator = generator;
     this.codec = codec;
     this.start = random.copy();
+    this.context = earlier.newContext();
     Picker recording =
         (matches, seed) -> {
           Result picked = earlier.pick(matches, seed);
           sources.add(picked == null ? null : picked.source());
           return picked;
         };
-    this.command = generator.next(random, recording);
+    this.command = generator.next(random, recording, context);
   }
 
   public C command() {
@@ -56,7 +58,7 @@ public final class Draw<C> {
 
   /** The command for the results of a shorter run; null if the original one should be sent. */
   @Nullable Repeated repeat(EarlierResults earlier, int version) {
-    if (sources.stream().allMatch(Objects::isNull)) {
+    if (sources.stream().allMatch(Objects::isNull) && !context.hasReused()) {
       return null;
     }
     Iterator<@Nullable Draw<?>> left = sources.iterator();
@@ -66,7 +68,7 @@ public final class Draw<C> {
           return source == null ? null : earlier.pickAgain(matches, source);
         };
     try {
-      C again = generator.next(start.copy(), repeating);
+      C again = generator.next(start.copy(), repeating, context.repeatIn(earlier.values));
       byte[] bytes = codec.encode(again);
       // A generator that lacks a result often falls back to another command. That would keep
       // steps which this one never used.

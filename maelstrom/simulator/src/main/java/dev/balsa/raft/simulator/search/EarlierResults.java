@@ -5,6 +5,7 @@ import dev.balsa.raft.simulator.service.Outcome;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -24,9 +25,40 @@ public final class EarlierResults {
   }
 
   private final List<Result> results = new ArrayList<>();
+  private final LongSupplier nowMillis;
+  final EarlierValues values = new EarlierValues();
+  private Affinities affinities = new Affinities();
+  private long runSeed;
 
-  /** Ignores a rejection, a retry and a null result. */
+  /** {@code nowMillis} gives the replicated time, or 0 if there is none. */
+  public EarlierResults(LongSupplier nowMillis) {
+    this.nowMillis = nowMillis;
+  }
+
+  /** Sets the seed from which a derived generator chooses the run's pools. */
+  public void begin(long seed) {
+    runSeed = seed;
+  }
+
+  /** As {@link #begin(long)}, and continues to learn from where earlier runs have stopped. */
+  void begin(long seed, Affinities learned) {
+    begin(seed);
+    affinities = learned;
+  }
+
+  /** The context for the next command or query. */
+  public DrawContext newContext() {
+    long now = nowMillis.getAsLong();
+    return new DrawContext(runSeed, now > 0 ? now : Search.START_MILLIS, values, affinities);
+  }
+
+  /** Only a derived generator uses a rejection or a null result. A retry is ignored. */
   public void add(Draw<?> source, Object command, Outcome outcome) {
+    runSeed = source.context.runSeed(); // a replay must derive the queries of the original run
+    source.context.onOutcome(outcome.kind() != Outcome.Kind.REJECTION);
+    if (outcome.kind() == Outcome.Kind.RESULT) {
+      values.add(source.context, command, outcome.value());
+    }
     if (outcome.kind() == Outcome.Kind.RESULT && outcome.value() != null) {
       results.add(new Result(source, command, outcome.value()));
     }

@@ -81,7 +81,11 @@ public final class OutcomeCounts {
   }
 
   /** Warns of each type that was sent, and has succeeded neither here nor in the other runs. */
-  public void warnOfRejectedTypes(OutcomeCounts others, Warnings warnings) {
+  public void warnOfRejectedTypes(OutcomeCounts others, Warnings warnings, boolean isDerived) {
+    String remedy =
+        isDerived
+            ? "Supply components that the machine accepts, with values(record, name, chance -> ...)."
+            : "Draw its names from a small range, and take ids that the machine assigns from chance.earlierResult.";
     names.forEach(
         (type, name) -> {
           SortedMap<String, Long> outcomes = Objects.requireNonNull(counts.get(name));
@@ -91,8 +95,7 @@ public final class OutcomeCounts {
             warnings.add(
                 new Warning(
                     name + " is always rejected",
-                    text(outcomes)
-                        + ".\nSo its effect is never tested. Draw its names from a small range, and take ids that the machine assigns from chance.earlierResult."));
+                    text(outcomes) + ".\nSo its effect is never tested. " + remedy));
           }
         });
   }

@@ -58,7 +58,7 @@ final class Replay<R, M extends TypedMachine<?, R>> implements AutoCloseable {
   final M machine;
   final MachineControl control;
   final List<Step> steps = new ArrayList<>();
-  final EarlierResults earlier = new EarlierResults();
+  final EarlierResults earlier;
   @Nullable Failure failure;
 
   private final MachineSpec<R, M> spec;
@@ -77,6 +77,7 @@ final class Replay<R, M extends TypedMachine<?, R>> implements AutoCloseable {
     this.spec = spec;
     this.machine = spec.machines().get();
     this.control = machine.machineControl().orElseThrow();
+    this.earlier = new EarlierResults(control::nowMillis);
     this.reference = new Reference<>(machine);
     this.usesTwin = wantsTwin && isOnHeap();
     this.sharing = new SharingCheck(control, this::onWarning);
@@ -173,7 +174,10 @@ final class Replay<R, M extends TypedMachine<?, R>> implements AutoCloseable {
     }
     // By the index, so that a step keeps its queries when others are removed.
     SeededRandom random = SeededRandom.ofSeed(index);
-    lastQueries = spec.queries().stream().map(each -> each.next(random, earlier::pick)).toList();
+    lastQueries =
+        spec.queries().stream()
+            .map(each -> each.next(random, earlier::pick, earlier.newContext()))
+            .toList();
     for (QueryDraw<M> query : lastQueries) {
       Rule<M> rule = new Rule<>(query.describe(), any -> answers(query));
       Supplier<Rule.@Nullable Breach> read = () -> Rule.firstBreach(List.of(rule), machine);

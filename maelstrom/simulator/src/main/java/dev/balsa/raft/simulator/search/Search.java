@@ -27,8 +27,12 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
   private static final int RUNS_WITH_READ_CHECK = 20;
   private static final int MAX_REPEATS_WITH_TWIN = 5;
   private static final int RUNS_WITH_DATABASE = 8;
+
+  /** Derived commands vary more than written ones, and each run draws from other pools. */
+  private static final int DERIVED_RUNS_WITH_DATABASE = 24;
+
   private static final int STEPS = 100;
-  private static final long START_MILLIS = Instant.parse("2030-01-01T00:00:00Z").toEpochMilli();
+  static final long START_MILLIS = Instant.parse("2030-01-01T00:00:00Z").toEpochMilli();
   private static final long MAX_WAIT_MILLIS = Duration.ofDays(2).toMillis();
 
   /** A later deadline probably stands for "never". */
@@ -38,17 +42,26 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
   private final Codec<C> codec;
   private final Draw.Generator<C> generator;
   private final int olderVersion;
-  private final OutcomeCounts outcomes = new OutcomeCounts();
+  private final int runsWithDatabase;
+  private final Affinities affinities = new Affinities();
+  private final OutcomeCounts outcomes;
   private boolean isStateConstant = true;
   private int repeats;
 
   /** {@code olderVersion} is that of the previous release, or 0 if groups start on this one. */
   public Search(
-      MachineSpec<R, M> spec, Codec<C> codec, Draw.Generator<C> generator, int olderVersion) {
+      MachineSpec<R, M> spec,
+      Codec<C> codec,
+      Draw.Generator<C> generator,
+      int olderVersion,
+      boolean isDerived,
+      OutcomeCounts outcomes) {
     this.spec = spec;
     this.codec = codec;
     this.generator = generator;
     this.olderVersion = olderVersion;
+    this.outcomes = outcomes;
+    this.runsWithDatabase = isDerived ? DERIVED_RUNS_WITH_DATABASE : RUNS_WITH_DATABASE;
   }
 
   /** Returns the first failure, shrunk; null if there is none. */
@@ -69,7 +82,7 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
       if (found != null) {
         return found;
       }
-      runs = replay.isOnHeap() ? RUNS : RUNS_WITH_DATABASE;
+      runs = replay.isOnHeap() ? RUNS : runsWithDatabase;
     }
     if (isStateConstant) {
       spec.warnings()
@@ -94,11 +107,8 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
     return Shrinker.ofLog(spec, replay.steps.stream().map(Replay.Step::entry).toList());
   }
 
-  public OutcomeCounts outcomes() {
-    return outcomes;
-  }
-
   private void play(Replay<R, M> replay, SeededRandom chance) {
+    replay.earlier.begin(chance.fork("pools").nextLong(), affinities);
     start(replay);
     // Each run has its own pace: with frequent long waits, no state would build up.
     long waitOneIn = replay.control.usesTime() ? chance.logUniform(2, 30) : 0;

@@ -5,6 +5,7 @@ import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.simulator.search.LogEntry.Kind;
 import dev.balsa.raft.simulator.search.Replay.Step;
 import dev.balsa.raft.simulator.service.Outcome;
+import dev.balsa.raft.simulator.service.StateView;
 import dev.balsa.raft.simulator.time.Payloads;
 import java.time.Duration;
 import java.time.Instant;
@@ -15,7 +16,6 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +24,6 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 public final class StepText {
   private static final int SHOWN_STATE_LINES = 12;
-  private static final Pattern SESSION_ROW = Pattern.compile("(?i)^(balsa_|session row )");
 
   private StepText() {}
 
@@ -87,7 +86,7 @@ public final class StepText {
   /** Of a long state, the lines that the other one lacks come first. */
   private static String state(String own, String other) {
     List<String> lines =
-        new ArrayList<>(own.lines().filter(SESSION_ROW.asPredicate().negate()).toList());
+        new ArrayList<>(own.lines().filter(line -> !StateView.isSessionRow(line)).toList());
     int hidden = lines.size() - SHOWN_STATE_LINES;
     if (hidden > 0) {
       Set<String> common = new TreeSet<>(other.lines().toList());

@@ -41,6 +41,8 @@ final class Difference {
   /** Each mutable object of the user's is compared once, which ends cycles. */
   private final Set<Object> visited = Collections.newSetFromMap(new IdentityHashMap<>());
 
+  private final List<String> valuePaths = new ArrayList<>();
+
   private int depth;
   private @Nullable Place value;
   private @Nullable Place order;
@@ -59,6 +61,11 @@ final class Difference {
   /** The first differing value, and the first differing order. */
   List<Place> places() {
     return Stream.concat(Stream.ofNullable(value), Stream.ofNullable(order)).toList();
+  }
+
+  /** The path of every differing value. */
+  List<String> valuePaths() {
+    return valuePaths;
   }
 
   /** The first differing order. */
@@ -212,6 +219,7 @@ final class Difference {
   }
 
   private void onValue(String path, @Nullable Object expected, @Nullable Object actual) {
+    valuePaths.add(path);
     if (value == null) {
       value = new Place(path, show(expected), show(actual), false);
     }

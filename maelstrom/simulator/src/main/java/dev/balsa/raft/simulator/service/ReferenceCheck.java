@@ -262,7 +262,8 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
         member.hasRestored()
             ? "either a restart or restore loses a part of the state, or it is not deterministic.\n  "
             : "";
-    return lostState + NOT_DETERMINISTIC + upgradeAdvice();
+    String fields = InstanceFields.advice(machine());
+    return (fields.isEmpty() ? lostState : fields) + NOT_DETERMINISTIC + upgradeAdvice();
   }
 
   /** A client has got this answer from the state at an index. It is checked after the run. */
@@ -306,13 +307,14 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
       verdict.violated(
           Property.REFERENCE,
           ("%s after index %s\n  gave %s on a member\n  and %s on the same machine without faults\n"
-                  + "  a query must depend on the replicated state alone: look for a field that a"
+                  + "  %sa query must depend on the replicated state alone: look for a field that a"
                   + " restart or restore loses, and for a local clock%s")
               .formatted(
                   reading.name(),
                   index,
                   cut + Payloads.describe(reading.answer().substring(from)),
                   cut + Payloads.describe(expected.substring(from)),
+                  InstanceFields.advice(machine()),
                   upgradeAdvice()));
     }
   }

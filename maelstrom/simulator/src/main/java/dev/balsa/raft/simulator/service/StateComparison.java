@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +31,7 @@ public final class StateComparison {
   private static final long MAX_KEPT_BYTES = 32 << 20;
 
   private static final int SHOWN_LINES = 5;
+  private static final int KEPT_CHARACTERS = 60;
 
   /** One member's state. The content is a description in UTF-8, or the start of a snapshot. */
   private static final class State {
@@ -73,7 +75,7 @@ public final class StateComparison {
     }
     return first == null || first.digest == state.digest
         ? Optional.empty()
-        : Optional.of(explain(machine.lastApplied(), first, state));
+        : Optional.of(explain(machine, first, state));
   }
 
   /** A recovery has dropped the entries after this index. */
@@ -81,7 +83,7 @@ public final class StateComparison {
     states.keySet().removeIf(key -> key.index() > index);
   }
 
-  private static String explain(long index, State first, State state) {
+  private static String explain(ObservedStateMachine<?> machine, State first, State state) {
     // After a restart or a restore, a member can differ from its own earlier state.
     boolean isSameMember = first.member.equals(state.member);
     String one = first.member + (isSameMember ? " (earlier)" : "");
@@ -91,14 +93,18 @@ public final class StateComparison {
         .formatted(
             one,
             other,
-            index,
+            machine.lastApplied(),
             suspect.isEmpty() ? "" : ", right after " + suspect,
             one,
             first.origin,
             other,
             state.origin,
             difference(one, first, other, state),
-            suspect.isEmpty() ? "\n  " + ReferenceCheck.NOT_DETERMINISTIC : "");
+            suspect.isEmpty()
+                ? "\n  "
+                    + InstanceFields.advice(machine.delegate())
+                    + ReferenceCheck.NOT_DETERMINISTIC
+                : "");
   }
 
   private static State read(
@@ -153,12 +159,8 @@ public final class StateComparison {
       return "  the digests differ; to see where, let Service.describeState cover the whole state,"
           + " in up to 1 MiB";
     }
-    // A long line would be cut off before the difference.
-    boolean isByLine =
-        one.isText
-            && lines(left).stream().allMatch(line -> line.length() <= Payloads.MAX_CHARACTERS);
     String lines =
-        isByLine ? linesOnlyIn(oneName, left, right) + linesOnlyIn(otherName, right, left) : "";
+        one.isText ? linesOnlyIn(oneName, left, right) + linesOnlyIn(otherName, right, left) : "";
     if (!lines.isEmpty()) {
       return "  the descriptions differ:" + lines;
     }
@@ -184,16 +186,40 @@ public final class StateComparison {
   }
 
   static String linesOnlyIn(String member, byte[] own, byte[] other) {
-    Set<String> known = new TreeSet<>(lines(other));
-    List<String> only = lines(own).stream().filter(line -> !known.contains(line)).toList();
+    List<String> only = without(own, other);
+    List<String> rivals = without(other, own);
+    // Session rows hold encoded results, and so only repeat a difference in the user's rows.
+    if (!Stream.concat(only.stream(), rivals.stream()).allMatch(StateView::isSessionRow)) {
+      only = only.stream().filter(line -> !StateView.isSessionRow(line)).toList();
+    }
     StringBuilder text = new StringBuilder();
     only.stream()
         .limit(SHOWN_LINES)
-        .forEach(line -> text.append("\n    only " + member + ": " + Payloads.describe(line)));
+        .forEach(line -> text.append("\n    only " + member + ": " + shorten(line, rivals)));
     if (only.size() > SHOWN_LINES) {
       text.append("\n    and " + (only.size() - SHOWN_LINES) + " more lines");
     }
     return text.toString();
+  }
+
+  private static List<String> without(byte[] own, byte[] other) {
+    Set<String> known = new TreeSet<>(lines(other));
+    return lines(own).stream().filter(line -> !known.contains(line)).toList();
+  }
+
+  /** Of a long line, keeps the start, which names the row, and the place where it differs. */
+  private static String shorten(String line, List<String> rivals) {
+    char[] own = line.toCharArray();
+    int at =
+        rivals.stream()
+            .mapToInt(rival -> Arrays.mismatch(own, rival.toCharArray()))
+            .max()
+            .orElse(0);
+    if (line.length() <= Payloads.MAX_CHARACTERS || at <= 2 * KEPT_CHARACTERS) {
+      return Payloads.describe(line);
+    }
+    return Payloads.describe(
+        line.substring(0, KEPT_CHARACTERS) + "..." + line.substring(at - KEPT_CHARACTERS));
   }
 
   private static List<String> lines(byte[] text) {

@@ -7,6 +7,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +27,14 @@ public final class StateView {
         }
       };
 
+  private static final Pattern SESSION_ROW = Pattern.compile("(?i)balsa_|session row ");
+
   private StateView() {}
+
+  /** Whether a line of a database's description is Balsa's own, and not the user's. */
+  public static boolean isSessionRow(String line) {
+    return SESSION_ROW.matcher(line).lookingAt();
+  }
 
   /** The lines of {@code state()}, or a database's {@code describeState()}; null without either. */
   public static @Nullable String describe(StateMachine<?> machine) {

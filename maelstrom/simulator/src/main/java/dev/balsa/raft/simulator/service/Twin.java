@@ -10,8 +10,12 @@ import dev.balsa.raft.simulator.service.TwinMachine.Result;
 import dev.balsa.raft.simulator.service.TwinMachine.View;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -49,6 +53,10 @@ public final class Twin {
       "apply depends on something outside the state, such as the local clock, a random number, a static field or the order of a hash table";
   private static final String UNSEEN_LOSS =
       "a restore changes a collection's class or comparator, the order of ties in a PriorityQueue, or a field that is not compared, such as a transient one or a Random";
+  private static final String STALE =
+      "apply or onTime has left %s inconsistent with the saved state at %s: %s. If restoreState rebuilds this field, as it does an index or a total, look there for a stale or missing update. Otherwise state() or restoreState copies only a part of it";
+  private static final String INCONSISTENT =
+      "; or apply has left the fields inconsistent, such as with a stale entry in an index";
   private static final String NOT_CLEARED =
       "restoreState does not clear the old state. It also runs on a machine that is in use, so it must replace every field";
 
@@ -59,6 +67,15 @@ public final class Twin {
   private TwinMachine used;
   private Restart restart;
   private @Nullable Reordered reordered;
+
+  /** A machine that stays empty. A field that differs from it after a restore is not forgotten. */
+  private @Nullable TypedMachine<?, ?> empty;
+
+  /** The paths of the fields that some restore has filled. */
+  private final Set<String> restoredPaths = new TreeSet<>();
+
+  /** For each path that differs after a restore, the entry since which it does. */
+  private final Map<String, String> differsSince = new TreeMap<>();
 
   /** What the last entry was, such as "index 7, Take[]". */
   private String step = "the start";
@@ -126,7 +143,8 @@ public final class Twin {
     Result first = used.tryApply(index, entry);
     requireUnchanged(usedView);
     restore(used, restart.view);
-    String kept = explainInUsed(Difference.between(reference.machine, used.machine).places());
+    List<Place> keptPlaces = Difference.between(reference.machine, used.machine).places();
+    String kept = explainInUsed(keptPlaces);
     String leftOver = difference(used, "after a restore into a used machine", NOT_CLEARED);
 
     RejectionCheck before = new RejectionCheck(reference.machine);
@@ -143,6 +161,9 @@ public final class Twin {
     // Last, because a field that is missing shows here too, and has a better explanation above.
     if (leftOver != null) {
       throw failure(leftOver, NOT_CLEARED, null);
+    }
+    if (keptPlaces.stream().anyMatch(this::isForgotten)) {
+      kept = explain(restart.places); // the first change of such a field shows in the used machine
     }
     requireSameRun(used, expected, used.tryApply(index, entry), kept);
     requireSameResult(expected, first, kept);
@@ -178,6 +199,8 @@ public final class Twin {
     step = "the change of code";
     machines = newCode;
     reordered = null;
+    empty = null;
+    restoredPaths.clear();
     reference = restore(new TwinMachine(newCode.get()), restart.view);
     used = restore(new TwinMachine(newCode.get()), restart.view);
     restart = restartFrom(view(reference));
@@ -236,10 +259,36 @@ public final class Twin {
 
   private Restart restartFrom(View view) {
     requireNothingDropped(view);
-    TwinMachine machine = restore(new TwinMachine(machines.get()), view);
+    TwinMachine machine = new TwinMachine(machines.get());
+    restoreAndTrack(machine, view);
     List<Place> places = Difference.between(reference.machine, machine.machine).places();
+    List<String> paths = places.stream().map(Place::path).toList();
+    differsSince.keySet().retainAll(paths);
+    paths.forEach(path -> differsSince.putIfAbsent(path, step));
     requireSameState(machine, "after a restore", explain(places));
     return new Restart(view, machine, places);
+  }
+
+  /** Notes the fields that a restore fills, to distinguish a stale index from a forgotten field. */
+  private void restoreAndTrack(TwinMachine fresh, View view) {
+    empty = empty == null ? machines.get() : empty;
+    // Such as a random id, which differs between any two machines.
+    List<String> unequalBefore = Difference.between(empty, fresh.machine).valuePaths();
+    restore(fresh, view);
+    Difference.between(empty, fresh.machine).valuePaths().stream()
+        .filter(path -> !unequalBefore.contains(path))
+        .forEach(restoredPaths::add);
+  }
+
+  private boolean isForgotten(Place place) {
+    return differsSince.containsKey(place.path()) && !isRestored(place.path());
+  }
+
+  /** Whether restores fill this field, or the collection of which it is an element. */
+  private boolean isRestored(String path) {
+    return restoredPaths.stream()
+        .anyMatch(
+            filled -> path.equals(filled) || (path.startsWith(filled + "[") && path.endsWith("]")));
   }
 
   private View view(TwinMachine machine) {
@@ -248,7 +297,7 @@ public final class Twin {
     } catch (Exception e) {
       throw failure(
           "no snapshot can be written: " + e,
-          "state() throws, or returns a value that its codec refuses",
+          "state() throws, or returns a value that its codec refuses" + INCONSISTENT,
           e);
     }
   }
@@ -260,7 +309,7 @@ public final class Twin {
     } catch (Exception e) {
       throw failure(
           "the snapshot cannot be restored: " + e,
-          "restoreState fails, or the state's codec does not read what it wrote",
+          "restoreState fails, or the state's codec does not read what it wrote" + INCONSISTENT,
           e);
     }
   }
@@ -317,16 +366,19 @@ public final class Twin {
     warnings.accept(new Warning(SPLIT_WARNING, SPLIT.formatted(step)));
   }
 
-  private static String explain(List<Place> places) {
+  private String explain(List<Place> places) {
     return places.isEmpty()
         ? OUTSIDE_INPUT + "; or " + UNSEEN_LOSS
-        : String.join("; or ", places.stream().map(Twin::explain).toList());
+        : String.join("; or ", places.stream().map(this::explain).toList());
   }
 
-  private static String explain(Place place) {
+  private String explain(Place place) {
     String fact =
         "a restore changes %s from %s to %s"
             .formatted(place.path(), place.expected(), place.actual());
+    if (!place.isOrder() && isRestored(place.path())) {
+      return STALE.formatted(place.path(), differsSince.getOrDefault(place.path(), step), fact);
+    }
     return place.isOrder()
         ? "an order is lost: %s. Copy it with an ordered type, such as LinkedHashMap, in both state() and restoreState; Map.copyOf, Set.copyOf and hash tables lose it"
             .formatted(fact)

@@ -46,6 +46,16 @@ public final class Values {
     return new Values().print(value);
   }
 
+  /** A record's component; null also if the record's module hides it. */
+  public static @Nullable Object component(Object record, String name) {
+    for (Field field : FIELDS.get(record.getClass()).orElse(List.of())) {
+      if (field.getName().equals(name)) {
+        return read(field, record);
+      }
+    }
+    return null;
+  }
+
   /** A line for each component of a record and each element of a collection, with its path. */
   static String lines(String name, @Nullable Object value) {
     List<String> lines = new ArrayList<>();

@@ -16,4 +16,10 @@ public interface Shaped {
    * @param part the very instance within {@link #shape}
    */
   void check(Shape part, byte[] value) throws IOException;
+
+  /** The declared class of a part, which for a mapping is the mapped class. */
+  Class<?> typeOf(Shape part);
+
+  /** The bytes of a value of that class. */
+  byte[] encode(Shape part, Object value);
 }

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.search;
+
+import dev.balsa.raft.simulator.search.EarlierValues.Origin;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How well each origin of values suits each component of a command. Names give a first guess. The
+ * machine's rejections correct it, which finds an id that comes back under an unrelated name.
+ */
+@NullMarked
+final class Affinities {
+  /** An origin that has always failed is still tried, because a rejection needs testing too. */
+  private static final double MIN_WEIGHT = 0.01;
+
+  /** What is known of one origin for one component. */
+  static final class Affinity {
+    /** As {@link Slot#similarity}. */
+    final int similarity;
+
+    private int uses;
+    private int successes;
+
+    private Affinity(int similarity) {
+      this.similarity = similarity;
+    }
+
+    void onOutcome(boolean hasSucceeded) {
+      uses++;
+      successes += hasSucceeded ? 1 : 0;
+    }
+
+    /** The success rate, squared so that one good origin outweighs many useless ones. */
+    double weight() {
+      double rate = (successes + 1.0) / (uses + 2.0);
+      return Math.max(MIN_WEIGHT, rate * rate);
+    }
+  }
+
+  private record Pair(Slot slot, @Nullable Origin origin) {}
+
+  private final Map<Pair, Affinity> known = new LinkedHashMap<>();
+
+  /** A null origin stands for new values. */
+  Affinity of(Slot slot, @Nullable Origin origin) {
+    return known.computeIfAbsent(
+        new Pair(slot, origin),
+        pair -> new Affinity(origin == null ? 0 : slot.similarity(origin.slot())));
+  }
+}
