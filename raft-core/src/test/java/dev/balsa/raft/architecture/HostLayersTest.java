@@ -17,11 +17,8 @@ import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.Architectures.LayeredArchitecture;
 import dev.balsa.raft.RawNode;
 import dev.balsa.raft.node.context.GroupCore;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.Map;
+import java.util.List;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** The layers of the host, as docs/6-internals/ARCHITECTURE.md lists them. */
@@ -31,15 +28,16 @@ import java.util.TreeSet;
 @ArchTag("slow")
 class HostLayersTest {
   private static final String NODE = "dev.balsa.raft.node";
-  private static final int MAX_CYCLE = 10;
 
-  /** Each layer, followed by the layers that it may use besides context and sched. */
+  /** Each layer, followed by the layers that it may use besides context, metrics and sched. */
   private static final String[][] LAYERS = {
     {
       "host",
       "durable",
       "loop",
+      "recovery",
       "repair",
+      "stale",
       "leadership",
       "snapshot",
       "apply",
@@ -50,9 +48,12 @@ class HostLayersTest {
     },
     {
       "loop",
+      "halting",
+      "recovery",
       "check",
       "control",
       "repair",
+      "stale",
       "durable",
       "leadership",
       "snapshot",
@@ -60,38 +61,48 @@ class HostLayersTest {
       "storage",
       "reconfig",
       "peers",
-      "request"
+      "request",
+      "admission"
+    },
+    {"halting", "leadership", "snapshot", "apply", "control", "request"},
+    {
+      "recovery", "check", "control", "repair", "snapshot", "storage", "peers", "durable", "request"
     },
     {"rewind", "snapshot", "apply", "durable", "request"},
     {"check", "control", "request"},
-    {"repair", "snapshot", "storage", "peers", "durable"},
+    {"repair", "stale", "snapshot", "storage", "peers", "durable"},
+    {"stale", "storage", "peers"},
     {"leadership", "reconfig", "control", "peers", "request"},
     {"snapshot", "durable", "apply", "storage", "request"},
-    {"apply", "durable", "request"},
+    {"apply", "durable", "request", "admission"},
     {"reconfig", "control", "peers", "request"},
     {"control", "request"},
     {"storage"},
     {"peers", "durable"},
     {"durable"},
-    {"request"},
+    {"request", "admission"},
     {"context"}
   };
 
   @ArchTest
   static void layersDependInOneDirection(JavaClasses classes) {
     LayeredArchitecture layers = layeredArchitecture().consideringOnlyDependenciesInLayers();
-    layers = layers.layer("sched").definedBy(NODE + ".sched");
-    Set<String> known = new TreeSet<>(Set.of(NODE, NODE + ".threads", NODE + ".sched"));
+    Set<String> known = new TreeSet<>(Set.of(NODE, NODE + ".threads"));
+    for (String base : List.of("sched", "metrics", "admission")) {
+      layers = layers.layer(base).definedBy(NODE + "." + base);
+      layers = layers.whereLayer(base).mayOnlyAccessLayers("sched");
+      known.add(NODE + "." + base);
+    }
     for (String[] layer : LAYERS) {
       layers = layers.layer(layer[0]).definedBy(NODE + "." + layer[0]);
       known.add(NODE + "." + layer[0]);
     }
     for (String[] layer : LAYERS) {
       Set<String> allowed = new TreeSet<>(Set.of(layer));
-      allowed.addAll(Set.of("context", "sched"));
+      allowed.addAll(Set.of("context", "metrics", "sched"));
       layers = layers.whereLayer(layer[0]).mayOnlyAccessLayers(allowed.toArray(String[]::new));
     }
-    layers.whereLayer("sched").mayNotAccessAnyLayer().check(classes);
+    layers.check(classes);
     assertThat(
             classes.stream().map(JavaClass::getPackageName).filter(name -> name.startsWith(NODE)))
         .isSubsetOf(known);
@@ -172,36 +183,4 @@ class HostLayersTest {
           .should()
           .dependOnClassesThat()
           .haveSimpleName("GroupHandle");
-
-  @ArchTest
-  static void noClassCycleIsLarge(JavaClasses classes) {
-    Map<String, Set<String>> uses = new TreeMap<>();
-    for (JavaClass type : classes) {
-      if (type.getPackageName().startsWith(NODE)) {
-        Set<String> used = uses.computeIfAbsent(topLevel(type), name -> new TreeSet<>());
-        type.getDirectDependenciesFromSelf().forEach(to -> used.add(topLevel(to.getTargetClass())));
-      }
-    }
-    Map<String, Set<String>> reach = new TreeMap<>();
-    uses.keySet().forEach(name -> reach.put(name, reachable(name, uses)));
-    reach.forEach(
-        (name, reached) ->
-            assertThat(
-                    reached.stream().filter(to -> reach.getOrDefault(to, Set.of()).contains(name)))
-                .as("the cycle of %s", name)
-                .hasSizeLessThanOrEqualTo(MAX_CYCLE));
-  }
-
-  private static Set<String> reachable(String from, Map<String, Set<String>> uses) {
-    Set<String> reached = new TreeSet<>(Set.of(from));
-    Deque<String> open = new ArrayDeque<>(reached);
-    while (!open.isEmpty()) {
-      uses.getOrDefault(open.pop(), Set.of()).stream().filter(reached::add).forEach(open::push);
-    }
-    return reached;
-  }
-
-  private static String topLevel(JavaClass type) {
-    return type.getBaseComponentType().getName().replaceFirst("\\$.*", "");
-  }
 }

@@ -8,6 +8,7 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -21,6 +22,7 @@ class ArchitecturePageTest {
 
   private final Set<String> packages = new TreeSet<>();
   private final Set<String> classes = new TreeSet<>();
+  private final Set<String> qualifiedClasses = new TreeSet<>();
   private String page;
 
   @BeforeEach
@@ -44,6 +46,8 @@ class ArchitecturePageTest {
                 file -> {
                   packages.add(file.getParent().toString().replace(File.separatorChar, '.'));
                   classes.add(file.getFileName().toString().replace(".java", ""));
+                  qualifiedClasses.add(
+                      file.toString().replace(".java", "").replace(File.separatorChar, '.'));
                 });
       }
     }
@@ -72,6 +76,20 @@ class ArchitecturePageTest {
   @Test
   void everyClassThatItNamesExists() {
     assertThat(matches("`([A-Z]\\w+)[.`]", page)).isNotEmpty().isSubsetOf(classes);
+  }
+
+  @Test
+  void eachFeaturesFirstClassIsInItsPackage() {
+    String section = page.substring(page.indexOf("## Features"), page.indexOf("## Where to"));
+    List<String> rows = section.lines().filter(line -> line.startsWith("|")).skip(2).toList();
+    assertThat(rows).isNotEmpty();
+    for (String row : rows) {
+      String[] cells = row.replace("`", "").split("\\|", -1);
+      String name = cells[2] + "." + cells[3];
+      assertThat(List.of("dev.balsa.raft." + name, "dev.balsa." + name))
+          .as(row)
+          .anyMatch(qualifiedClasses::contains);
+    }
   }
 
   private static Set<String> matches(String regex, String text) {

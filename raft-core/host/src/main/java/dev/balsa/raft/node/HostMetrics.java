@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
-import dev.balsa.raft.node.context.Meters;
-import dev.balsa.raft.node.context.TypeMeters;
+import dev.balsa.raft.node.metrics.Meters;
+import dev.balsa.raft.node.metrics.TypeMeters;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;

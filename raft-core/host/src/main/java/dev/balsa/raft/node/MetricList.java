@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
-import dev.balsa.raft.node.context.Meters;
+import dev.balsa.raft.node.metrics.Meters;
 import java.lang.reflect.Field;
 import java.util.Arrays;
 import java.util.Comparator;

@@ -3,7 +3,7 @@ package dev.balsa.raft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.node.context.Meters;
+import dev.balsa.raft.node.metrics.Meters;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -3,8 +3,8 @@ package dev.balsa.raft.service;
 
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.admission.CommandAdmission;
 import dev.balsa.raft.node.loop.GroupLoop;
-import dev.balsa.raft.node.request.CommandAdmission;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.InputStream;
 import java.lang.reflect.Field;

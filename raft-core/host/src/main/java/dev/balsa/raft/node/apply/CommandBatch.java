@@ -4,8 +4,8 @@ package dev.balsa.raft.node.apply;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.node.NanoClock;
+import dev.balsa.raft.node.admission.CommandAdmission;
 import dev.balsa.raft.node.context.ApplyActivity;
-import dev.balsa.raft.node.request.CommandAdmission;
 import dev.balsa.raft.node.request.Proposal;
 import dev.balsa.raft.node.sched.ApplySteps;
 import dev.balsa.raft.spi.MachineControl;
@@ -171,8 +171,8 @@ public final class CommandBatch<R> implements StateMachine.Batch<R> {
     times.onResult(now - lastResultNanos);
     if (isAwaited(position)) {
       Proposal<R> command = awaited[offset(position)];
-      command.runNanos = now - lastResultNanos;
-      command.makeRoom();
+      command.ticket().runNanos = now - lastResultNanos;
+      command.ticket().makeRoom();
     }
     lastResultNanos = now;
     activity.step(now);
@@ -200,7 +200,7 @@ public final class CommandBatch<R> implements StateMachine.Batch<R> {
   void makeRoom() {
     for (int i = 0; awaited != null && i < length; i++) {
       if (awaited[i] != null) {
-        awaited[i].makeRoom();
+        awaited[i].ticket().makeRoom();
       }
     }
   }
@@ -214,10 +214,10 @@ public final class CommandBatch<R> implements StateMachine.Batch<R> {
     for (int i = 0; awaited != null && i < length; i++) {
       Proposal<R> command = awaited[i];
       if (command != null && clock == null) {
-        command.runNanos = mean;
-        command.hasRun = true;
+        command.ticket().runNanos = mean;
+        command.ticket().hasRun = true;
       } else if (command != null) {
-        command.hasRun = results != null && control.hasRun(results[i]);
+        command.ticket().hasRun = results != null && control.hasRun(results[i]);
       }
     }
     admission.onBatch(

@@ -4,11 +4,11 @@ package dev.balsa.raft.node.apply;
 import dev.balsa.raft.health.CallTrace;
 import dev.balsa.raft.health.Calls;
 import dev.balsa.raft.load.Origin;
-import dev.balsa.raft.node.context.CallerLoad;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.HostContext;
-import dev.balsa.raft.node.context.Meters;
-import dev.balsa.raft.node.context.SlowLog;
+import dev.balsa.raft.node.metrics.CallerLoad;
+import dev.balsa.raft.node.metrics.Meters;
+import dev.balsa.raft.node.metrics.SlowLog;
 import dev.balsa.raft.node.request.Proposal;
 import dev.balsa.raft.spi.EntrySkipper;
 import dev.balsa.raft.spi.MachineControl;
@@ -107,18 +107,21 @@ final class CommandTimes {
         count = 0;
       }
       count++;
-      hasWaited |= proposal.lineNanos > 0;
-      Origin origin = proposal.origin;
+      hasWaited |= proposal.ticket().lineNanos > 0;
+      Origin origin = proposal.ticket().origin;
       if (isWatched && origin.isCommand()) {
         Calls.Connection from =
             origin.source().caller() instanceof Calls.Connection remote ? remote : null;
-        callers.add(origin.source().callerName(), from, origin.type(), proposal.runNanos);
+        callers.add(origin.source().callerName(), from, origin.type(), proposal.ticket().runNanos);
       }
       CallTrace trace = origin.trace();
       if (trace != null) {
         trace.set("balsa.index", batch.index(i));
         trace.onApplied(
-            proposal.lineNanos, proposal.proposedAtNanos, proposal.committedAtNanos, endNanos);
+            proposal.ticket().lineNanos,
+            proposal.proposedAtNanos,
+            proposal.committedAtNanos,
+            endNanos);
       }
     }
     recordPhases(first, count, endNanos);
@@ -128,14 +131,14 @@ final class CommandTimes {
   }
 
   private static boolean haveSameTimes(Proposal<?> one, Proposal<?> other) {
-    return one.lineNanos == other.lineNanos
+    return one.ticket().lineNanos == other.ticket().lineNanos
         && one.proposedAtNanos == other.proposedAtNanos
         && one.committedAtNanos == other.committedAtNanos;
   }
 
   private void recordPhases(@Nullable Proposal<?> proposal, int count, long endNanos) {
     if (proposal != null) {
-      meters.phaseLineNanos.record(proposal.lineNanos, count);
+      meters.phaseLineNanos.record(proposal.ticket().lineNanos, count);
       meters.phaseCommitNanos.record(proposal.committedAtNanos - proposal.proposedAtNanos, count);
       meters.phaseApplyNanos.record(endNanos - proposal.committedAtNanos, count);
     }

@@ -10,6 +10,7 @@ import dev.balsa.raft.node.ReplicaCondition;
 import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.raft.node.sched.HostFuture;
 import dev.balsa.raft.node.sched.HostLogger;
+import dev.balsa.raft.node.sched.LogText;
 import dev.balsa.raft.node.sched.Mailbox;
 import dev.balsa.raft.node.sched.MailboxPool;
 import dev.balsa.raft.node.sched.PausableMailbox;

@@ -6,6 +6,8 @@ import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.node.metrics.CallMeters;
+import dev.balsa.raft.node.metrics.Meters;
 import dev.balsa.raft.node.sched.AgentThreads;
 import dev.balsa.raft.node.sched.Mailbox;
 import dev.balsa.raft.node.sched.MailboxPool;
@@ -189,7 +191,8 @@ public final class HostContext {
     this.applies = applyPool == null ? new Mailbox() : applyPool.newMailbox();
     this.afterApplies = applyPool == null ? applies : applyPool.barriers();
     this.identity = storage.identity();
-    this.calls = new CallMeters(clock, metrics, identity.member().id(), options);
+    this.calls =
+        new CallMeters(clock, metrics, identity.member().id(), GroupHealth.CATALOG_GROUP, options);
     this.directory = new OwnDirectory(storage, options.repair(), fetches, loops, levels);
     this.gate = new RequestGate(options.inboxCapacity(), options.inboxBytes());
     this.indexReads = new RequestGate(options.inboxCapacity(), 0);

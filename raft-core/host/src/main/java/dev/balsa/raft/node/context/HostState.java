@@ -4,6 +4,7 @@ package dev.balsa.raft.node.context;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.sched.HostLogger;
+import dev.balsa.raft.node.sched.LogText;
 import dev.balsa.raft.node.sched.Mailbox;
 import dev.balsa.raft.node.sched.Task;
 import java.util.Set;

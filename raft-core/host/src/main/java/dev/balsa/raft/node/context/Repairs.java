@@ -6,6 +6,7 @@ import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.node.RepairStatus.Kind;
 import dev.balsa.raft.node.RepairStatus.Phase;
+import dev.balsa.raft.node.metrics.Meters;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Mailbox;
 import dev.balsa.raft.node.sched.Task;

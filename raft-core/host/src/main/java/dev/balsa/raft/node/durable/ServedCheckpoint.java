@@ -3,7 +3,7 @@ package dev.balsa.raft.node.durable;
 
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.SnapshotMetadata;
-import dev.balsa.raft.node.context.Meters;
+import dev.balsa.raft.node.metrics.Meters;
 import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.SnapshotStore;
 import java.io.EOFException;

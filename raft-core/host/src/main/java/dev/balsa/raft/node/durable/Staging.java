@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.durable;
 
-import dev.balsa.raft.node.context.Meters;
 import dev.balsa.raft.node.context.TransferSpace;
 import dev.balsa.raft.node.durable.MachineDirectory.Stage;
+import dev.balsa.raft.node.metrics.Meters;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.SnapshotStore;

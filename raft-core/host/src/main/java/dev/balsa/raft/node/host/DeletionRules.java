@@ -3,17 +3,15 @@ package dev.balsa.raft.node.host;
 
 import static dev.balsa.raft.model.GatedFeature.GROUP_DELETION;
 
-import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
-import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.node.DeletionRefusedException;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.loop.GroupLoop;
+import dev.balsa.raft.node.storage.StoredConfigurations;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -60,7 +58,7 @@ final class DeletionRules {
       return false;
     }
     boolean isNamed = false;
-    for (Membership membership : configurations(log)) {
+    for (Membership membership : StoredConfigurations.of(log)) {
       Member named = membership.member(context.identity.member().id());
       isNamed &=
           membership.id().index() > Math.max(log.hardState().commit(), log.snapshot().index());
@@ -109,17 +107,7 @@ final class DeletionRules {
   private List<Membership> configurations(long id) throws IOException {
     GroupLoop<?> running = groups.find(id);
     return running == null
-        ? configurations(context.storage.recover(id))
+        ? StoredConfigurations.of(context.storage.recover(id))
         : List.of(running.membership());
-  }
-
-  static List<Membership> configurations(RecoveredLog log) {
-    List<Membership> all = new ArrayList<>(List.of(log.snapshot().membership()));
-    for (Entry entry : log.configurations()) {
-      if (entry.index() > log.snapshot().index()) {
-        all.add(MembershipCodec.decode(entry.id(), entry.data()));
-      }
-    }
-    return all;
   }
 }

@@ -11,6 +11,7 @@ import dev.balsa.raft.node.StoredLog;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.loop.GroupLoop;
 import dev.balsa.raft.node.storage.LogWorker;
+import dev.balsa.raft.node.storage.StoredConfigurations;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +43,7 @@ record GroupInspector(HostContext context, LogWorker log, RunningGroups running)
       operation.succeed(Optional.empty());
       return;
     }
-    List<Membership> all = DeletionRules.configurations(stored);
+    List<Membership> all = StoredConfigurations.of(stored);
     List<EntryId> runs = stored.termRuns();
     long term = (runs.isEmpty() ? stored.snapshot().id() : runs.get(runs.size() - 1)).term();
     finish(operation, all.get(all.size() - 1), new EntryId(term, stored.lastIndex()), index);

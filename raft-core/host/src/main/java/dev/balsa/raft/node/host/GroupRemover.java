@@ -7,7 +7,7 @@ import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.durable.MachineDirectory;
 import dev.balsa.raft.node.loop.GroupLoop;
-import dev.balsa.raft.node.loop.StateReplacement;
+import dev.balsa.raft.node.recovery.StateReplacement;
 import dev.balsa.raft.node.repair.StateRepair;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;

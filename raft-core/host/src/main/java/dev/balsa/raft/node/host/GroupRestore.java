@@ -23,6 +23,7 @@ import dev.balsa.raft.node.context.Withdrawals;
 import dev.balsa.raft.node.durable.MachineDirectory;
 import dev.balsa.raft.node.durable.RestoredFiles;
 import dev.balsa.raft.node.storage.LogWorker;
+import dev.balsa.raft.node.storage.StoredConfigurations;
 import dev.balsa.raft.spi.GroupChange;
 import dev.balsa.raft.spi.GroupWrite;
 import java.io.FilterInputStream;
@@ -104,7 +105,7 @@ record GroupRestore(
 
   /** Any other log may be that of a live group, and the last copy of its writes. */
   private void requireSuperseded(RecoveredLog old, BackupPart part) throws BackupException {
-    List<Membership> known = DeletionRules.configurations(old);
+    List<Membership> known = StoredConfigurations.of(old);
     Founding stored = known.get(known.size() - 1).founding();
     if (old.lastIndex() > 0 && !founding.supersedes(stored)) {
       throw new BackupException(

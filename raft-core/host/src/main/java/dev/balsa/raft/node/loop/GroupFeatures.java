@@ -27,6 +27,8 @@ import dev.balsa.raft.node.control.SettingsRecorder;
 import dev.balsa.raft.node.control.ShapeChecks;
 import dev.balsa.raft.node.control.TimeStamper;
 import dev.balsa.raft.node.control.VersionSnapshot;
+import dev.balsa.raft.node.halting.EntrySkips;
+import dev.balsa.raft.node.halting.SuspensionWatch;
 import dev.balsa.raft.node.leadership.LeaderPin;
 import dev.balsa.raft.node.leadership.LeaderPlacement;
 import dev.balsa.raft.node.leadership.LeaderTerm;
@@ -42,13 +44,15 @@ import dev.balsa.raft.node.reconfig.NewGroupCheck;
 import dev.balsa.raft.node.reconfig.SelfRemoval;
 import dev.balsa.raft.node.reconfig.WaitReport;
 import dev.balsa.raft.node.reconfig.ZonePublisher;
+import dev.balsa.raft.node.recovery.GroupRecovery;
+import dev.balsa.raft.node.recovery.StateReplacement;
 import dev.balsa.raft.node.repair.GroupRepair;
-import dev.balsa.raft.node.repair.LogTailCheck;
 import dev.balsa.raft.node.request.RequestInbox;
 import dev.balsa.raft.node.sched.Signal;
 import dev.balsa.raft.node.snapshot.GroupCaptures;
 import dev.balsa.raft.node.snapshot.GroupSnapshots;
 import dev.balsa.raft.node.snapshot.SnapshotInstall;
+import dev.balsa.raft.node.stale.LogTailCheck;
 import dev.balsa.raft.node.storage.ColdReads;
 import dev.balsa.raft.node.storage.Retries;
 import dev.balsa.raft.spi.CheckControl;
@@ -214,7 +218,16 @@ public final class GroupFeatures<R> {
     this.skips =
         skipper == null
             ? null
-            : new EntrySkips(context, shared, skipper, queries, suspension, sleep::onActivity);
+            : new EntrySkips(
+                context,
+                loop,
+                core,
+                applier,
+                snapshots,
+                skipper,
+                queries,
+                suspension,
+                sleep::onActivity);
     placement.avoid(odd::isOdd);
     placement.leaveWhile(
         () -> suspension.isLasting() && (skips == null || !skips.isHaltedWithPeers()));

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.loop;
 
+import dev.balsa.raft.node.admission.CommandAdmission;
+import dev.balsa.raft.node.admission.QueryAdmission;
 import dev.balsa.raft.node.context.HostContext;
-import dev.balsa.raft.node.request.CommandAdmission;
-import dev.balsa.raft.node.request.QueryAdmission;
 import dev.balsa.raft.node.sched.RequestGate;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;

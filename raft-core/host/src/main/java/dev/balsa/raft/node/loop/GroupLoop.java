@@ -26,7 +26,9 @@ import dev.balsa.raft.node.durable.CheckpointServer;
 import dev.balsa.raft.node.peers.GroupAccess;
 import dev.balsa.raft.node.peers.GroupSleep;
 import dev.balsa.raft.node.peers.PeerGate;
-import dev.balsa.raft.node.peers.PeerGroup;
+import dev.balsa.raft.node.recovery.GroupRecovery;
+import dev.balsa.raft.node.recovery.RecoverableGroup;
+import dev.balsa.raft.node.request.Delays;
 import dev.balsa.raft.node.request.Proposal;
 import dev.balsa.raft.node.request.Read;
 import dev.balsa.raft.node.request.Refusals;
@@ -55,7 +57,8 @@ import java.util.stream.Stream;
  *
  * @param <R> what applying a command results in
  */
-public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, ReadyWork.Listener {
+public final class GroupLoop<R> extends TickWheel.Timer
+    implements RecoverableGroup, ReadyWork.Listener {
   /** How much of each kind a group takes in one turn. */
   private static final int MAX_PER_TURN = 1_024;
 
@@ -151,6 +154,16 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
 
   public GroupFeatures<R> features() {
     return features;
+  }
+
+  @Override
+  public GroupRecovery recovery() {
+    return features.recovery;
+  }
+
+  @Override
+  public Delays delays() {
+    return host.delays();
   }
 
   @Override

@@ -16,6 +16,7 @@ import dev.balsa.raft.node.peers.PeerGroup;
 import dev.balsa.raft.node.peers.PeerReports;
 import dev.balsa.raft.node.snapshot.GroupSnapshots;
 import dev.balsa.raft.node.snapshot.SnapshotInstall;
+import dev.balsa.raft.node.stale.FirstLeaderCheck;
 import dev.balsa.raft.node.storage.LogWorker;
 import dev.balsa.raft.spi.CorruptDataException;
 import java.util.List;

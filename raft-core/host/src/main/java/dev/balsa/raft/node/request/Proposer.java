@@ -11,6 +11,7 @@ import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.node.admission.CommitBacklog;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.request;
 
+import dev.balsa.raft.node.admission.QueryAdmission;
 import dev.balsa.raft.node.sched.RequestGate;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -30,7 +31,7 @@ public final class Read<T> extends Request<T> {
   boolean isBarrier;
 
   /** Null unless it counts toward the state machine's backlog. Set before it is submitted. */
-  QueryAdmission admission;
+  private QueryAdmission admission;
 
   public Read(
       RequestGate gate, boolean isLocal, LongFunction<T> query, CompletableFuture<T> future) {
@@ -56,6 +57,12 @@ public final class Read<T> extends Request<T> {
     Read<Long> barrier = new Read<>(own, false, index -> index, future);
     barrier.isBarrier = true;
     return barrier;
+  }
+
+  /** Counts it toward the state machine's backlog until it ends. Called before it is submitted. */
+  public void countIn(QueryAdmission queries) {
+    queries.add();
+    admission = queries;
   }
 
   @Override

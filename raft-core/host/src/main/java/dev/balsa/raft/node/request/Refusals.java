@@ -6,11 +6,9 @@ import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.Refusal.Reason;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeOptions;
-import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.sched.RequestGate;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 
 /** The refusals that the host makes itself, each with the value, the limit and the remedy. */
@@ -69,31 +67,6 @@ public final class Refusals {
             + " bytes of this member's commands wait to be committed, so a further one might time out ("
             + timeLimit(options)
             + "); send less, or check the links and disks of the voters");
-  }
-
-  static RefusedException applyBacklog(
-      NodeOptions options, String kind, long waitNanos, long leader, boolean isSustained) {
-    // Not formatted(), which is slow for a flood of refusals.
-    String detail =
-        "the state machine has about "
-            + TimeUnit.NANOSECONDS.toMillis(waitNanos)
-            + " ms of "
-            + kind
-            + " to work through before this one ("
-            + timeLimit(options)
-            + "); send fewer, or make them cheaper";
-    return new RefusedException(
-        new Refusal(Reason.OVERLOADED, leader, detail),
-        isSustained,
-        RefusedException.APPLY_BACKLOG);
-  }
-
-  static RefusedException tooLate(long waitedNanos, long leader) {
-    String detail =
-        "the command has waited %s ms for the state machine, and its call is about to end; send fewer commands, or allow them more time"
-            .formatted(TimeUnit.NANOSECONDS.toMillis(waitedNanos));
-    return new RefusedException(
-        new Refusal(Reason.OVERLOADED, leader, detail), RefusedException.APPLY_BACKLOG);
   }
 
   public static Refusal timedOut(NodeOptions options, long leader) {

@@ -3,6 +3,8 @@ package dev.balsa.raft.node.request;
 
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.node.admission.CommandAdmission;
+import dev.balsa.raft.node.admission.CommandTicket;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
@@ -59,10 +61,10 @@ public final class WaitingCommands<R> implements CommandAdmission.Outlet {
   }
 
   public void add(Proposal<R> proposal) {
-    if (proposal.isInternal && proposal.origin.isCommand()) {
+    if (proposal.isInternal && proposal.ticket().origin.isCommand()) {
       proposer.add(proposal);
     } else {
-      admission.add(proposal, this);
+      admission.add(proposal.ticket(), this);
     }
   }
 
@@ -89,29 +91,36 @@ public final class WaitingCommands<R> implements CommandAdmission.Outlet {
     }
     if (extendedDeadline <= now) {
       Refusal refusal = Refusals.timedOut(context.options, core.status());
-      admission.sweep(command -> command.deadline <= now && end(command, refusal));
+      admission.sweep(ticket -> proposalOf(ticket).deadline <= now && end(ticket, refusal));
     }
     admission.update(this);
   }
 
   public void refuseAll(Refusal refusal) {
-    admission.sweep(command -> end(command, refusal));
+    admission.sweep(ticket -> end(ticket, refusal));
   }
 
-  private boolean end(Proposal<?> command, Refusal refusal) {
+  private boolean end(CommandTicket ticket, Refusal refusal) {
+    Proposal<R> command = proposalOf(ticket);
     endings.end(() -> command.refuse(refusal));
     return true;
   }
 
-  @Override
   @SuppressWarnings("unchecked") // it has come through add
-  public void send(Proposal<?> command) {
-    command.deadline = Math.max(command.deadline, extendedDeadline);
-    proposer.add((Proposal<R>) command);
+  private Proposal<R> proposalOf(CommandTicket ticket) {
+    return (Proposal<R>) ticket.holder;
   }
 
   @Override
-  public void refuse(Proposal<?> command, Supplier<RefusedException> why) {
+  public void send(CommandTicket ticket) {
+    Proposal<R> command = proposalOf(ticket);
+    command.deadline = Math.max(command.deadline, extendedDeadline);
+    proposer.add(command);
+  }
+
+  @Override
+  public void refuse(CommandTicket ticket, Supplier<RefusedException> why) {
+    Proposal<R> command = proposalOf(ticket);
     context.metrics.proposalsShed.add(1);
     endings.end(() -> command.fail(why.get()));
   }
