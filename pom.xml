@@ -453,6 +453,19 @@
                 <includeScope>runtime</includeScope>
               </configuration>
             </execution>
+            <execution>
+              <!-- Shows the scripts when target/lib was last completed, and from which jars. See balsa_is_packaged in lib.sh. -->
+              <id>record-class-path</id>
+              <phase>package</phase>
+              <goals>
+                <goal>build-classpath</goal>
+              </goals>
+              <configuration>
+                <outputFile>${project.build.directory}/packaged.txt</outputFile>
+                <regenerateFile>true</regenerateFile>
+                <includeScope>runtime</includeScope>
+              </configuration>
+            </execution>
           </executions>
         </plugin>
         <plugin>

@@ -214,7 +214,13 @@ balsa_class_path() {
 
 # balsa_is_stale MODULE DEPENDENCY...: whether the module is not built, or older than a source of any of these.
 balsa_is_stale() {
-  local stamp="$BALSA_ROOT/$1/target/run/built" module
+  balsa_is_outdated "$BALSA_ROOT/$1/target/run/built" "$@"
+}
+
+# balsa_is_outdated FILE MODULE...: whether the file is missing, or older than a source of any of these modules.
+balsa_is_outdated() {
+  local stamp=$1 module
+  shift
   [ -e "$stamp" ] || return 0
   local sources=("$BALSA_ROOT/pom.xml")
   for module; do
@@ -225,6 +231,27 @@ balsa_is_stale() {
   [ -n "$(find "${sources[@]}" -newer "$stamp" -print -quit 2>/dev/null)" ]
 }
 
+# balsa_is_packaged MODULE DEPENDENCY...: whether a build such as `mvn install` has left the module's jars in target/main and
+# target/lib, made of the current sources. Maven writes target/packaged.txt when it has copied the last of them.
+balsa_is_packaged() {
+  local target="$BALSA_ROOT/$1/target" module jar jars modules=("$1")
+  [ -d "$target/main" ] && [ -d "$target/lib" ] || return 1
+  ! balsa_is_outdated "$target/packaged.txt" "$@" || return 1
+  # Without -am, Maven takes the other modules from its local repository, where they can be of any age.
+  ! grep -qE '/dev/balsa/[^/:]+/[0-9][^/:]*/[^/:]+\.jar' "$target/packaged.txt" || return 1
+  for module in "${@:2}"; do
+    if [ "$module" = raft-core ]; then modules+=(raft-core/{algorithm,host,service}); else modules+=("$module"); fi
+  done
+  # A source that was saved during a long build is older than that file, but newer than the jar of its own module.
+  for module in "${modules[@]}"; do
+    jars=$BALSA_ROOT/$module/target
+    [ ! -d "$jars/main" ] || jars+=/main
+    for jar in "$jars"/*-"$(balsa_version)".jar; do
+      [ -f "$jar" ] && [ -z "$(find "$BALSA_ROOT/$module/src/main" -type f -newer "$jar" -print -quit 2>&1)" ] || return 1
+    done
+  done
+}
+
 # balsa_lock FLAG FD: flock where there is one; elsewhere two builds at once are the user's to avoid.
 balsa_lock() {
   if command -v flock >/dev/null; then
@@ -232,8 +259,8 @@ balsa_lock() {
   fi
 }
 
-# balsa_build MODULE DEPENDENCY...: builds the module if it is missing or older than its sources. DEPENDENCY are the
-# other modules of the project that it is made of. In the archive it only checks Java.
+# balsa_build MODULE DEPENDENCY...: builds the module if it is missing or older than its sources, unless Maven has done
+# so already. DEPENDENCY are the other modules of the project that it is made of. In the archive it only checks Java.
 #
 # What runs, runs from target/run, a copy of all jars that no other build touches. Such a process holds a shared lock on
 # that directory, taken here and handed on by exec, and as long as one does, the copy stays as it is.
@@ -250,6 +277,8 @@ balsa_build() {
       : # Another script has built it meanwhile.
     elif balsa_is_in_use "$run"; then
       echo "${0##*/}: sources have changed, but a process runs from the build: using the build as it is" >&2
+    elif balsa_is_packaged "$@"; then
+      balsa_take "$1" "$BALSA_ROOT/$1/target/packaged.txt"
     else
       balsa_maven "$1"
     fi
@@ -292,7 +321,8 @@ balsa_maven() {
   fi
   # Stamped with the time at which the build began: what was saved meanwhile is newer.
   balsa_take "$1" "$started"
-  rm -f -- "$started"
+  # Maven's own stamp has the time at which the build ended, and would hide such a change.
+  rm -f -- "$started" "$BALSA_ROOT/$1/target/packaged.txt"
 }
 
 # balsa_archive_classes CLASS_PATH ARCHIVE [strict]: writes a class-data (CDS) archive of the classes that members and
