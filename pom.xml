@@ -57,6 +57,7 @@
     <module>examples/integrations/bom</module>
     <module>examples/counter</module>
     <module>examples/locks</module>
+    <module>examples/archetype/sqlite</module>
     <module>examples/archetype</module>
     <module>examples/raw-node</module>
     <module>examples/ledger</module>

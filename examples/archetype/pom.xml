@@ -20,7 +20,7 @@
     <generated.resources>${project.build.directory}/generated-resources</generated.resources>
   </properties>
 
-  <!-- What a generated project needs, so that "-am" installs it with the archetype. -->
+  <!-- What a generated project needs, and the other archetype, so that "-am" installs them with this one. -->
   <dependencies>
     <dependency>
       <groupId>dev.balsa</groupId>
@@ -31,6 +31,18 @@
     <dependency>
       <groupId>dev.balsa</groupId>
       <artifactId>simulator</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>balsa-admin</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>balsa-sqlite-archetype</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
   </dependencies>
@@ -51,34 +63,17 @@
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
           <execution>
-            <!-- Turns the tutorial's Java files into Velocity templates. All but the package is quoted, so "$" and "#" stay. -->
-            <id>copy-tutorial</id>
+            <id>write-templates</id>
             <phase>generate-resources</phase>
             <goals>
               <goal>run</goal>
             </goals>
             <configuration>
               <target>
-                <macrodef name="template">
-                  <attribute name="class"/>
-                  <attribute name="from"/>
-                  <attribute name="to"/>
-                  <sequential>
-                    <copy file="${project.basedir}/../locks/src/@{from}/java/dev/balsa/examples/locks/@{class}.java"
-                          todir="${generated.resources}/archetype-resources/src/@{to}/java" encoding="UTF-8" overwrite="true">
-                      <filterchain>
-                        <tokenfilter>
-                          <filetokenizer/>
-                          <replaceregex pattern="\A.*?^package [\w.]+;(.*)\z" flags="sm" replace="package $package;#[[\1]]#"/>
-                        </tokenfilter>
-                      </filterchain>
-                    </copy>
-                  </sequential>
-                </macrodef>
-                <template class="Locks" from="main" to="main"/>
-                <template class="LockService" from="main" to="main"/>
-                <template class="LockClient" from="test" to="main"/>
-                <template class="LocksTest" from="test" to="test"/>
+                <ant antfile="${project.basedir}/templates.xml" target="tutorial">
+                  <property name="templates" value="${generated.resources}/archetype-resources"/>
+                  <property name="balsa.version" value="${project.version}"/>
+                </ant>
               </target>
             </configuration>
           </execution>

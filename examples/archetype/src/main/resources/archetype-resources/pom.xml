@@ -7,6 +7,7 @@
   <version>${version}</version>
 
   <properties>
+    <!-- deploy/pom.xml has this version too. -->
     <balsa.version>@project.version@</balsa.version>
     <maven.compiler.release>@maven.compiler.release@</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>

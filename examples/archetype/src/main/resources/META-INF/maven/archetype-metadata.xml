@@ -23,9 +23,24 @@
     <fileSet filtered="true" encoding="UTF-8">
       <directory/>
       <includes>
+        <include>.dockerignore</include>
         <include>.gitignore</include>
         <include>README.md</include>
         <include>trial.properties</include>
+      </includes>
+    </fileSet>
+    <fileSet filtered="true" encoding="UTF-8">
+      <directory>deploy</directory>
+      <excludes>
+        <exclude>balsa-admin</exclude>
+        <exclude>trial-certificates.sh</exclude>
+      </excludes>
+    </fileSet>
+    <fileSet>
+      <directory>deploy</directory>
+      <includes>
+        <include>balsa-admin</include>
+        <include>trial-certificates.sh</include>
       </includes>
     </fileSet>
   </fileSets>

@@ -62,7 +62,9 @@ record DeployedLocks(Path directory) {
   String deployAndRun(String steps) throws Exception {
     assumeTrue(isInstalled("openssl") && isInstalled("curl"), "needs openssl and curl");
     String deployment = page("deployment.md");
-    deployment = deployment.substring(0, deployment.indexOf("This client queues"));
+    // .ci/archetype checks the section on generated projects, which comes first.
+    int start = deployment.indexOf("## Create the certificates");
+    deployment = deployment.substring(start, deployment.indexOf("This client queues"));
     StringBuilder script = new StringBuilder(PROJECT);
     for (int port = 100; port <= 410; port++) {
       if (port % 100 >= 1 && port % 100 <= 6 && port / 100 != 3) {

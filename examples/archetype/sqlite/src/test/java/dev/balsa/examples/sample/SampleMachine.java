@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.examples.sample;
+
+import static dev.balsa.examples.sample.SampleApi.MAX_ITEM_LENGTH;
+import static dev.balsa.examples.sample.SampleApi.MAX_QUANTITY;
+import static dev.balsa.examples.sample.SampleApi.PAGE_SIZE;
+import static dev.balsa.examples.sample.SampleApi.PROTOCOL;
+
+import dev.balsa.examples.sample.SampleApi.Cancel;
+import dev.balsa.examples.sample.SampleApi.Command;
+import dev.balsa.examples.sample.SampleApi.GetReservation;
+import dev.balsa.examples.sample.SampleApi.GetStock;
+import dev.balsa.examples.sample.SampleApi.ListStock;
+import dev.balsa.examples.sample.SampleApi.Query;
+import dev.balsa.examples.sample.SampleApi.Reservation;
+import dev.balsa.examples.sample.SampleApi.Reserve;
+import dev.balsa.examples.sample.SampleApi.Restock;
+import dev.balsa.examples.sample.SampleApi.Result;
+import dev.balsa.examples.sample.SampleApi.Ship;
+import dev.balsa.examples.sample.SampleApi.Stock;
+import dev.balsa.examples.sample.SampleApi.StockPage;
+import dev.balsa.jdbc.JdbcMachine;
+import dev.balsa.jdbc.MigrationFiles;
+import dev.balsa.jdbc.SqlDatabase;
+import dev.balsa.raft.service.Migration;
+import dev.balsa.raft.service.RejectedException;
+import dev.balsa.raft.service.Versioned;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.List;
+
+/**
+ * The state machine. Every member applies the same commands to its own database, and must compute
+ * the same rows and results:
+ *
+ * <ul>
+ *   <li>Keep all state in the database, and none in fields.
+ *   <li>Use no clock, random numbers, files or network. For time, implement {@code Timed}.
+ *   <li>Order rows by a unique key.
+ *   <li>Reject a bad command with a {@link RejectedException}, which undoes its writes. Any other
+ *       exception halts the service.
+ * </ul>
+ *
+ * <p>Balsa makes one call at a time, so the methods need no locks.
+ */
+final class SampleMachine extends JdbcMachine<Command, Result> implements Versioned {
+  private static final MigrationFiles SQL_FILES =
+      MigrationFiles.load(SampleMachine.class, "db/migration");
+
+  private static final String SELECT_STOCK =
+      """
+      SELECT item, on_hand,
+        (SELECT COALESCE(SUM(quantity), 0) FROM reservations WHERE item = stock.item) AS reserved
+      FROM stock
+      """;
+
+  SampleMachine() {
+    super(SqlDatabase.sqlite(), PROTOCOL.commands(), PROTOCOL.results(), SQL_FILES.schema());
+  }
+
+  /** The number of the newest SQL file. Return a higher one if a version changes only Java. */
+  @Override
+  public int supportedVersion() {
+    return SQL_FILES.latestVersion();
+  }
+
+  @Override
+  public List<Migration> migrations() {
+    return SQL_FILES.migrations();
+  }
+
+  @Override
+  protected Result apply(Command command, long index) {
+    if (command instanceof Restock restock) {
+      return restock(restock.item(), restock.quantity());
+    }
+    if (command instanceof Reserve reserve) {
+      // A command's log index is unique and the same on all members, so it makes a good id.
+      return reserve(index, reserve.item(), reserve.quantity());
+    }
+    if (command instanceof Ship ship) {
+      return ship(ship.reservationId());
+    }
+    if (command instanceof Cancel cancel) {
+      return cancel(cancel.reservationId());
+    }
+    // The quick search sends every type of command, so it finds a missing branch.
+    throw new IllegalStateException("apply has no branch for " + command);
+  }
+
+  /** Answers a query. Only one member runs it, so it must not write. */
+  Result answer(Query query) {
+    if (query instanceof GetStock get) {
+      checkItem(get.item());
+      return stock(get.item());
+    }
+    if (query instanceof ListStock list) {
+      return stockPage(list.afterItem());
+    }
+    if (query instanceof GetReservation get) {
+      return reservation(get.reservationId());
+    }
+    throw new IllegalStateException("answer has no branch for " + query);
+  }
+
+  private Stock restock(String item, long quantity) {
+    checkItem(item);
+    checkQuantity(quantity);
+    // Both numbers are at most MAX_QUANTITY, so their sum cannot overflow.
+    long onHand = stock(item).onHand() + quantity;
+    if (onHand > MAX_QUANTITY) {
+      throw RejectedException.of(
+          "stock-full", "at most " + MAX_QUANTITY + " units can be on hand, not " + onHand);
+    }
+    update(
+        "INSERT INTO stock (item, on_hand) VALUES (?, ?)"
+            + " ON CONFLICT (item) DO UPDATE SET on_hand = excluded.on_hand",
+        item,
+        onHand);
+    return stock(item);
+  }
+
+  private Reservation reserve(long id, String item, long quantity) {
+    checkItem(item);
+    checkQuantity(quantity);
+    long available = stock(item).available();
+    if (quantity > available) {
+      throw RejectedException.of(
+          "out-of-stock", "only " + available + " units are available, not " + quantity);
+    }
+    update("INSERT INTO reservations (id, item, quantity) VALUES (?, ?, ?)", id, item, quantity);
+    return new Reservation(id, item, quantity);
+  }
+
+  private Stock ship(long reservationId) {
+    Reservation reservation = reservation(reservationId);
+    update("DELETE FROM reservations WHERE id = ?", reservationId);
+    update(
+        "UPDATE stock SET on_hand = on_hand - ? WHERE item = ?",
+        reservation.quantity(),
+        reservation.item());
+    return stock(reservation.item());
+  }
+
+  private Stock cancel(long reservationId) {
+    Reservation reservation = reservation(reservationId);
+    update("DELETE FROM reservations WHERE id = ?", reservationId);
+    return stock(reservation.item());
+  }
+
+  private Stock stock(String item) {
+    return queryFirst(SELECT_STOCK + "WHERE item = ?", SampleMachine::toStock, item)
+        .orElse(new Stock(item, 0, 0));
+  }
+
+  /** Commands wait while a query runs, so no query reads an unbounded list. */
+  private StockPage stockPage(String afterItem) {
+    String select = SELECT_STOCK + "WHERE item > ? ORDER BY item LIMIT ?";
+    return new StockPage(query(select, SampleMachine::toStock, afterItem, PAGE_SIZE));
+  }
+
+  private Reservation reservation(long id) {
+    return queryFirst(
+            "SELECT item, quantity FROM reservations WHERE id = ?",
+            row -> new Reservation(id, row.getString("item"), row.getLong("quantity")),
+            id)
+        .orElseThrow(
+            () -> RejectedException.of("unknown-reservation", "no open reservation has id " + id));
+  }
+
+  private static Stock toStock(ResultSet row) throws SQLException {
+    return new Stock(row.getString("item"), row.getLong("on_hand"), row.getLong("reserved"));
+  }
+
+  /** The message leaves out the name, which can be megabytes long. */
+  private static void checkItem(String item) {
+    int length = item.codePointCount(0, item.length());
+    if (length < 1 || length > MAX_ITEM_LENGTH) {
+      throw RejectedException.of(
+          "invalid-item", "a name needs 1 to " + MAX_ITEM_LENGTH + " characters, not " + length);
+    }
+  }
+
+  private static void checkQuantity(long quantity) {
+    if (quantity < 1 || quantity > MAX_QUANTITY) {
+      throw RejectedException.of(
+          "invalid-quantity", "a quantity must be 1 to " + MAX_QUANTITY + ", not " + quantity);
+    }
+  }
+}

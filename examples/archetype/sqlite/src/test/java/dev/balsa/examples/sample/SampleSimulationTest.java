@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.examples.sample;
+
+import dev.balsa.examples.sample.SampleApi.Command;
+import dev.balsa.examples.sample.SampleApi.ListStock;
+import dev.balsa.examples.sample.SampleApi.Result;
+import dev.balsa.examples.sample.SampleApi.StockPage;
+import dev.balsa.raft.simulator.Simulation;
+import dev.balsa.raft.simulator.TypedSimulation;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Sends commands and queries that the simulator derives from their records, so a new one needs no
+ * change here. A failure prints the few steps that cause it.
+ */
+class SampleSimulationTest {
+  /** Runs sequences of commands on the machine alone, which is fast enough for every edit. */
+  @Test
+  void passesTheQuickSearch() {
+    simulation().checkWithoutFaults();
+  }
+
+  /** Runs three members with crashes, partitions and disk faults. Try 100 seeds for a release. */
+  @Test
+  @Tag("slow")
+  void survivesFaults() {
+    System.out.println(simulation().seeds(2).check());
+  }
+
+  private static TypedSimulation<Command, Result, SampleMachine> simulation() {
+    return Simulation.of(SampleMachine::new, SampleApi.PROTOCOL.commands())
+        .queries(SampleMachine::answer, SampleApi.PROTOCOL.queries())
+        .invariant("only units on hand are reserved", SampleSimulationTest::isNothingOversold)
+        .failOnWarnings();
+  }
+
+  /** The simulator knows no business rules, so state each as an invariant like this one. */
+  private static boolean isNothingOversold(SampleMachine machine) {
+    StockPage page = (StockPage) machine.answer(new ListStock(""));
+    return page.stocks().stream().allMatch(stock -> stock.available() >= 0);
+  }
+}

@@ -1,0 +1,45 @@
+# shellcheck shell=bash
+#
+# Bash functions that run members on this machine, with production.properties but on loopback.
+# Load them with "source deploy/trial.sh", and call them in the folder of the trial certificates.
+# The pages on operating in Balsa's manual use the same functions.
+
+project=$(CDPATH='' cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.." && pwd)
+
+# start_member ID [SETTING...]: starts member 1 to 9, with its data in data/ID and its log in ID.log.
+start_member() {
+  # A variable, so that an argument can override it.
+  BALSA_JOIN=127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103 \
+    java -Xmx768m -XX:+ExitOnOutOfMemoryError -jar "$project/target/__artifactId__.jar" \
+    --config="$project/deploy/production.properties" --id="$1" --data-dir="data/$1" \
+    --peer.bind="127.0.0.1:710$1" --remote.bind="127.0.0.1:720$1" \
+    --management.bind="127.0.0.1:740$1" "${@:2}" 2>>"$1.log" &
+  pid[$1]=$!
+}
+
+# stop_member ID: stops it in order, after which the JVM exits with 143.
+stop_member() {
+  kill "${pid[$1]}"
+  wait "${pid[$1]}" || [ $? -eq 143 ]
+}
+
+# await_ready ID: waits until it can serve, for about two minutes at most.
+await_ready() {
+  local try
+  for ((try = 0; try < 240; try++)); do
+    kill -0 "${pid[$1]}" 2>/dev/null || break
+    if curl -fs --noproxy '*' --max-time 5 -o /dev/null "127.0.0.1:740$1/readyz"; then return 0; fi
+    sleep 0.5
+  done
+  echo "member $1 is not ready; $1.log ends with:" >&2
+  tail -n 5 "$1.log" >&2
+  return 1
+}
+
+balsa-admin() { sh "$project/deploy/balsa-admin" "$@"; }
+
+# admin COMMAND...: runs balsa-admin on the trial cluster, with the operator's certificate.
+admin() {
+  balsa-admin -e 127.0.0.1:7201,127.0.0.1:7202,127.0.0.1:7203 \
+    --cacert members-ca.crt --cert ops.crt --key ops.key "$@"
+}
