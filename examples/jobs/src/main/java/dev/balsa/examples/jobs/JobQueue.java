@@ -13,7 +13,7 @@ import org.jspecify.annotations.NullMarked;
 
 /** One shard's jobs, in SQLite. */
 @NullMarked
-final class JobQueue extends JdbcMachine<Jobs.Command, Jobs.Result> implements Timed, Versioned {
+class JobQueue extends JdbcMachine<Jobs.Command, Jobs.Result> implements Timed, Versioned {
   static final int VERSION = 2;
 
   JobQueue() {

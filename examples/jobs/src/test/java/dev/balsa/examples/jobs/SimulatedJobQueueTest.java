@@ -130,7 +130,7 @@ class SimulatedJobQueueTest {
   @Test
   void theQueueAgreesWithItsRunWithoutFaults() {
     SimulationReport report =
-        Simulation.of(JobQueue::new, Jobs.PROTOCOL.commands(), this::anyCommand)
+        Simulation.of(JobQueue::new, Jobs.PROTOCOL.commands(), SimulatedJobQueueTest::anyCommand)
             .query(queue -> queue.count(Jobs.State.WAITING))
             .failOnWarnings()
             .seeds(2)
@@ -141,7 +141,7 @@ class SimulatedJobQueueTest {
         .containsPattern("\nChecked: .*queries, equal replicas, the raise");
   }
 
-  Jobs.Command anyCommand(Chance chance) {
+  static Jobs.Command anyCommand(Chance chance) {
     return chance.oneIn(2)
         ? new Jobs.Submit("job " + chance.below(100))
         : new Jobs.Take(Duration.ofSeconds(1));

@@ -66,10 +66,7 @@ class LedgerService implements Service<Accounts, Applied<Result>, Object, Long> 
     if (chance.oneIn(3)) {
       return Call.read(name, accounts -> accounts.balance(name));
     }
-    Command command =
-        chance.oneIn(2)
-            ? new Deposit(name, chance.between(1, 1_000))
-            : new Transfer(name, anyName(chance), chance.between(1, 10_000));
+    Command command = anyCommand(name, chance);
     String key = client + "/" + sequence;
     Call<Accounts, Applied<Result>, Object, Long> call =
         Call.request(
@@ -78,7 +75,13 @@ class LedgerService implements Service<Accounts, Applied<Result>, Object, Long> 
     return call.retried();
   }
 
-  private static String anyName(Chance chance) {
+  static Command anyCommand(String name, Chance chance) {
+    return chance.oneIn(2)
+        ? new Deposit(name, chance.between(1, 1_000))
+        : new Transfer(name, anyName(chance), chance.between(1, 10_000));
+  }
+
+  static String anyName(Chance chance) {
     return NAMES.get((int) chance.between(0, NAMES.size() - 1));
   }
 

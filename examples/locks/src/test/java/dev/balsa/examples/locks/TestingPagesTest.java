@@ -75,8 +75,8 @@ class TestingPagesTest {
   @Tag("slow")
   void keepsItsInvariantUnderFaults() {
     SimulationReport report =
-        Simulation.of(Locks::new, Locks.PROTOCOL.commands(), LocksTest::anyCommand)
-            .query(locks -> locks.holder("printer"))
+        Simulation.of(Locks::new, Locks.PROTOCOL.commands())
+            .queries(Locks::holder, Locks.PROTOCOL.queries())
             .invariant("no ticket outlives its lease", this::hasOnlyLiveTickets)
             .failOnWarnings()
             .seeds(2)
@@ -85,6 +85,14 @@ class TestingPagesTest {
 
     assertThat(report.toString()).containsPattern("Checked: .*invariants");
     assertThat(report.outcomes().get("Renew")).containsOnlyKeys("succeeded", "rejected as expired");
+  }
+
+  @Test
+  void passesTheSearchAlone() {
+    SimulationReport report =
+        Simulation.of(Locks::new, Locks.PROTOCOL.commands()).failOnWarnings().checkWithoutFaults();
+
+    assertThat(report.outcomes().get("Acquire")).containsKeys("succeeded", "rejected as name");
   }
 
   boolean hasOnlyLiveTickets(Locks locks) {

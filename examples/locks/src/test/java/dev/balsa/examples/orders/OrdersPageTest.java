@@ -86,7 +86,7 @@ class OrdersPageTest {
         .check();
   }
 
-  private static Command anyCommand(Chance chance) {
+  static Command anyCommand(Chance chance) {
     long id = chance.earlierResult(Order.class).map(Order::id).orElse(0L);
     return chance.oneIn(2) ? new Place("zoe", new Money(1200)) : new Pay(id);
   }

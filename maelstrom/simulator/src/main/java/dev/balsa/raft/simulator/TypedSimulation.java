@@ -577,7 +577,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
   }
 
   private MachineSpec<R, M> spec() {
-    return new MachineSpec<>(machines, invariants, queries, warnings);
+    return new MachineSpec<>(machines, invariants, queries, warnings, !derived.isEmpty());
   }
 
   private SimulationReport checkSeeds(OutcomeCounts outcomes) {

@@ -18,6 +18,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.NullMarked;
@@ -273,14 +274,28 @@ public final class DerivedGenerator<T> implements Draw.Generator<T> {
         out.writeBoolean(isPresent);
         writeAll(isPresent ? node.children : List.of(), style, out);
       } else {
-        int size = drawSize(isAwkward);
-        out.writeInt(size);
-        openCollections++;
-        for (int i = 0; i < size; i++) {
-          writeAll(node.children, style, out);
-        }
-        openCollections--;
+        writeCollection(node, style, drawSize(isAwkward), out);
       }
+    }
+
+    private void writeCollection(Node node, Style style, int size, DataOutputStream out)
+        throws IOException {
+      openCollections++;
+      List<byte[]> keys = new ArrayList<>();
+      for (int i = 0; i < size; i++) {
+        byte[] key = draw(node.children.get(0), style, TRIES);
+        // A set would keep two equal arrays, and its codec would then refuse to write it.
+        if (List.of("List", "Deque").contains(node.shape.name())
+            || keys.stream().noneMatch(other -> Arrays.equals(key, other))) {
+          keys.add(key);
+        }
+      }
+      out.writeInt(keys.size());
+      for (byte[] key : keys) {
+        out.write(key);
+        writeAll(node.children.subList(1, node.children.size()), style, out);
+      }
+      openCollections--;
     }
 
     private void writeAll(List<Node> nodes, Style style, DataOutputStream out) throws IOException {

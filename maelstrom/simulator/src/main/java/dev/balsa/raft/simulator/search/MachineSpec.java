@@ -8,10 +8,16 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
-/** The user's machine, the rules that it must keep, its queries, and where its warnings go. */
+/**
+ * The user's machine, the rules that it must keep, its queries, and where its warnings go.
+ *
+ * @param comparesAnswers whether the search also asks the twin each query. Only a test with derived
+ *     values does, so that any other keeps its outcome
+ */
 @NullMarked
 public record MachineSpec<R, M extends TypedMachine<?, R>>(
     Supplier<M> machines,
     List<Rule<M>> rules,
     List<Draw.Generator<QueryDraw<M>>> queries,
-    Warnings warnings) {}
+    Warnings warnings,
+    boolean comparesAnswers) {}

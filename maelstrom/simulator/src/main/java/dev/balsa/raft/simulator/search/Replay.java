@@ -17,6 +17,7 @@ import dev.balsa.raft.simulator.service.Rule;
 import dev.balsa.raft.simulator.service.SharingCheck;
 import dev.balsa.raft.simulator.service.StateView;
 import dev.balsa.raft.simulator.service.Twin;
+import dev.balsa.raft.simulator.service.Values;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.spi.MachineControl;
 import java.util.ArrayList;
@@ -242,8 +243,26 @@ final class Replay<R, M extends TypedMachine<?, R>> implements AutoCloseable {
         twin = new Twin(spec.machines(), this::onTwinWarning);
       }
       twin.apply(entry.index(), entry.bytes());
+      if (spec.comparesAnswers() && failure == null && reference.hasRunUserCode()) {
+        for (QueryDraw<M> query : lastQueries) {
+          twin.requireSameAnswer(
+              other -> answerText(query, other), control.nowMillis(), answerText(query, machine));
+        }
+      }
     } catch (AssertionError e) {
       fail(Property.REFERENCE, "twin", Twin.describe(e));
+    }
+  }
+
+  /** As a seed compares it, which ignores the order of sets and maps. */
+  @SuppressWarnings("unchecked") // the twin's machines come from the same supplier
+  private String answerText(QueryDraw<M> query, Object asked) {
+    try {
+      return Values.text(query.ask((M) asked));
+    } catch (RejectedException e) {
+      return "rejection " + e.code();
+    } catch (Exception e) {
+      return e.getClass().getName();
     }
   }
 

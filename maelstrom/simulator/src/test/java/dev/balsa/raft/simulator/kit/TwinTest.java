@@ -277,6 +277,35 @@ class TwinTest {
         .hasMessageContainingAll("a field is missing", "added from 1 to 0");
   }
 
+  @Test
+  void aStaleEntryInAnIndexIsBlamedOnApply() {
+    class Indexed extends Queues {
+      final Map<String, Integer> lengths = new TreeMap<>();
+
+      @Override
+      protected String apply(Command command, long index) {
+        String result = super.apply(command, index);
+        queues.forEach((name, jobs) -> lengths.put(name, jobs.size()));
+        return result + " of " + lengths;
+      }
+
+      @Override
+      protected void restoreState(State state) {
+        super.restoreState(state);
+        lengths.clear();
+        queues.forEach((name, jobs) -> lengths.put(name, jobs.size()));
+      }
+    }
+    try (var test = TestMachine.startWithTwin(Command.CODEC, Indexed::new)) {
+      test.apply(new Add("pear", "pear job"));
+      test.apply(new Take());
+      assertThatThrownBy(() -> test.apply(new Add("plum", "plum job")))
+          .hasMessageContaining("apply or onTime has left lengths inconsistent")
+          .hasMessageFindingMatch("saved state at index \\d+, Take")
+          .hasMessageNotContaining("a field is missing");
+    }
+  }
+
   /** A used machine still has the flag, so only a new one shows the loss. */
   @Test
   void aMissingFlag() {
