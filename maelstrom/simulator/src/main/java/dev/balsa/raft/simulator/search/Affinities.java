@@ -13,9 +13,6 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class Affinities {
-  /** An origin that has always failed is still tried, because a rejection needs testing too. */
-  private static final double MIN_WEIGHT = 0.01;
-
   /** What is known of one origin for one component. */
   static final class Affinity {
     /** As {@link Slot#similarity}. */
@@ -33,10 +30,13 @@ final class Affinities {
       successes += hasSucceeded ? 1 : 0;
     }
 
-    /** The success rate, squared so that one good origin outweighs many useless ones. */
+    /**
+     * The fourth power of the success rate, so that one good origin outweighs many poor ones with
+     * better names. It stays 1 for a machine that rejects nothing.
+     */
     double weight() {
-      double rate = (successes + 1.0) / (uses + 2.0);
-      return Math.max(MIN_WEIGHT, rate * rate);
+      double rate = (successes + 1.0) / (uses + 1.0);
+      return (rate * rate) * (rate * rate);
     }
   }
 

@@ -27,6 +27,9 @@ public final class DrawContext {
   /** A result shows what exists, whereas a command may have named anything. */
   private static final int RESULT_FACTOR = 3;
 
+  /** So many choices ignore what the machine has accepted, because rejections need testing too. */
+  private static final int UNINFORMED_ONE_IN = 6;
+
   private static final int MAX_AGE = 255;
 
   private final long runSeed;
@@ -105,7 +108,13 @@ public final class DrawContext {
     List<Origin> origins =
         earlier.byOrigin().keySet().stream().filter(origin -> fits.test(origin.type())).toList();
     double[] weights = weights(slot, origins);
-    double total = NEW_SHARE * affinities.of(slot, null).weight();
+    double total = NEW_SHARE;
+    if (!random.oneIn(UNINFORMED_ONE_IN)) {
+      total *= affinities.of(slot, null).weight();
+      for (int i = 0; i < weights.length; i++) {
+        weights[i] *= affinities.of(slot, origins.get(i)).weight();
+      }
+    }
     for (double weight : weights) {
       total += weight;
     }
@@ -137,8 +146,7 @@ public final class DrawContext {
       other += similarity > 0 ? 0 : weights[i];
     }
     for (int i = 0; i < weights.length; i++) {
-      double share = known.get(i).similarity > 0 ? SIMILAR_SHARE / similar : OTHER_SHARE / other;
-      weights[i] *= share * known.get(i).weight();
+      weights[i] *= known.get(i).similarity > 0 ? SIMILAR_SHARE / similar : OTHER_SHARE / other;
     }
     return weights;
   }
@@ -159,11 +167,18 @@ public final class DrawContext {
   /** Otherwise shrinking could not remove a command that has merely passed an id on. */
   private static Value firstAppearance(Value value) {
     for (Value source : value.source().reused) {
-      if (source != null && source.content().equals(value.content())) {
+      if (source != null && isSame(source.content(), value.content())) {
         return source;
       }
     }
     return value;
+  }
+
+  /** An {@code int} component may have taken a {@code long}. */
+  private static boolean isSame(Object one, Object other) {
+    return one instanceof Number && other instanceof Number
+        ? one.toString().equals(other.toString())
+        : one.equals(other);
   }
 
   /** The value at the same place in a shorter run; itself if that run lacks the place. */
