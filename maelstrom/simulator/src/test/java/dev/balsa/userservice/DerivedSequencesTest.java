@@ -132,7 +132,10 @@ class DerivedSequencesTest {
         funds.put(hold.account(), Math.max(0, funds.get(hold.account())));
       }
     }
-    assertThatThrownBy(of(Careless::new)::checkWithoutFaults)
+    // Shrinking keeps arguments, so a large amount would also keep the Fund that covers it.
+    var simulation = of(Careless::new).values(Reserve.class, "amount", chance -> 1);
+
+    assertThatThrownBy(simulation::checkWithoutFaults)
         .hasMessageContainingAll("after 4 steps", "Close[ref=7001000]", "NullPointerException");
   }
 

@@ -66,6 +66,7 @@ class DerivedJobsTest {
   }
 
   @Test
+  @Tag("extended")
   void bothFindAnIdThatComesFromAField() {
     class Counting extends Queue {
       private long submitted;

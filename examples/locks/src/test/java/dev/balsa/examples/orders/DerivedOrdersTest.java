@@ -12,6 +12,7 @@ import dev.balsa.examples.orders.OrderApi.Result;
 import dev.balsa.raft.simulator.Simulation;
 import dev.balsa.raft.simulator.SimulationReport;
 import dev.balsa.raft.simulator.TypedSimulation;
+import java.time.Duration;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -35,6 +36,7 @@ class DerivedOrdersTest {
         Simulation.of(Orders::new, PROTOCOL.commands())
             .queries(Orders::answer, PROTOCOL.queries())
             .failOnWarnings()
+            .duration(Duration.ofSeconds(8))
             .seeds(1)
             .check();
 
@@ -90,6 +92,7 @@ class DerivedOrdersTest {
   }
 
   @Test
+  @Tag("extended")
   void onlyDerivedCommandsFindANameThatIsCutInsideAnEmoji() {
     class Cutting extends Orders {
       @Override
