@@ -176,7 +176,7 @@ public final class DrawContext {
 
   /** An {@code int} component may have taken a {@code long}. */
   private static boolean isSame(Object one, Object other) {
-    return one instanceof Number && other instanceof Number
+    return (one instanceof Number && other instanceof Number)
         ? one.toString().equals(other.toString())
         : one.equals(other);
   }
