@@ -30,7 +30,11 @@ import org.junit.jupiter.api.Test;
 
 /**
  * The README's bug. Writes its picture to {@code target/simulation/stale-read.svg}, of which {@code
- * docs/1-start/stale-read.svg} is a copy.
+ * docs/1-start/stale-read.svg} is a copy. To run it alone:
+ *
+ * <pre>
+ * mvn -pl examples/counter -am test -Dtest=StaleReadTest -Dsurefire.failIfNoSpecifiedTests=false
+ * </pre>
  */
 @Tag("slow")
 class StaleReadTest {
