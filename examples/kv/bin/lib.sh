@@ -252,6 +252,12 @@ balsa_is_packaged() {
   done
 }
 
+# balsa_is_compiled CLASS_FILE SOURCE...: whether the file exists, and nothing in these sources is newer. Maven compiles all of
+# a module's main or test classes again if one has changed, so any of them gives the time.
+balsa_is_compiled() {
+  [ -f "$1" ] && [ -z "$(find "${@:2}" -newer "$1" -print -quit 2>&1)" ]
+}
+
 # balsa_lock FLAG FD: flock where there is one; elsewhere two builds at once are the user's to avoid.
 balsa_lock() {
   if command -v flock >/dev/null; then

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -55,7 +56,9 @@ class LauncherBuildTest {
     program("mvn", "exit 1");
     Files.writeString(file("pom.xml"), "<version>1</version>\n");
     for (String module : Stream.concat(Stream.of(ADMIN, WAL), LIBRARIES.stream()).toList()) {
-      Files.createFile(file(module + "/src/main/A.java"));
+      for (String name : List.of("pom.xml", "src/main/A.java", "src/test/A.java")) {
+        Files.createFile(file(module + "/" + name));
+      }
     }
     try (Stream<Path> paths = Files.walk(root)) {
       for (Path path : paths.toList()) {
@@ -84,6 +87,25 @@ class LauncherBuildTest {
     assertThat(output.err()).isEmpty();
     assertThat(output.out()).contains("target/run/*");
     assertThat(root.resolve(script).resolveSibling("../target/run/raft-core-1.jar")).exists();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "raft-core/bin/explore, raft-core/algorithm, explorer/Explore",
+    "raft-storage-wal/bin/exhaust, raft-storage-wal, wal/exhaust/Exhaust"
+  })
+  void aToolOfTestClassesBuildsOnlyIfTheyAreOutdated(String script, String module, String main)
+      throws IOException {
+    Files.copy(Project.root().resolve(script), file(script));
+    write("raft-core/algorithm/target/classes/dev/balsa/raft/RawNode.class", "", COMPILED);
+    write("raft-core/target/classes/A.class", "", COMPILED);
+    write(WAL + "/target/classes/A.class", "", COMPILED);
+    write(WAL + "/target/exhaust-lib/library.jar", "", COMPILED);
+    write(module + "/target/test-classes/dev/balsa/raft/" + main + ".class", "", COMPILED);
+    assertThat(run(script).succeeds().err()).isEmpty();
+
+    write(module + "/src/test/A.java", "changed", Instant.now().plusSeconds(60));
+    assertThat(run(script).fails(1).err()).contains("the build failed");
   }
 
   @Test
