@@ -12,6 +12,7 @@ import dev.balsa.raft.service.Since;
 import dev.balsa.raft.service.TypedStateMachine;
 import dev.balsa.raft.service.Versioned;
 import dev.balsa.raft.simulator.Simulation;
+import dev.balsa.raft.simulator.SimulationFailure;
 import dev.balsa.raft.simulator.SimulationReport;
 import dev.balsa.raft.simulator.TypedSimulation;
 import java.math.BigDecimal;
@@ -233,6 +234,21 @@ class DerivedValuesTest {
     assertThat(simulation.checkWithoutFaults().toString())
         .startsWith("Searched the machine alone")
         .contains("Warning: Grown is always rejected", "with values(record, name");
+  }
+
+  @Test
+  void aFailureWithHalfAnEmojiIsReportedWithAllComponents() {
+    record Note(String text, boolean isUrgent) {}
+    Consumer<Note> cutting =
+        note -> {
+          if (note.text().length() > 300 && Character.isLowSurrogate(note.text().charAt(300))) {
+            throw new IllegalStateException(note.text().substring(299, 300));
+          }
+        };
+
+    assertThatThrownBy(echo(Codec.of(Note.class), cutting)::checkWithoutFaults)
+        .isInstanceOf(SimulationFailure.class)
+        .hasMessageContainingAll(" times}", "isUrgent=", "details in");
   }
 
   @Test

@@ -398,11 +398,17 @@ public final class Simulation<R> {
     Path file = DIRECTORY.resolve(result.seed() + ".txt");
     Files.createDirectories(DIRECTORY);
     String strikes = String.join("\n", result.strikes());
-    Files.writeString(
-        file, preface + result.violation() + "\n\n" + strikes + "\n\n" + result.lastEvents());
+    write(file, preface + result.violation() + "\n\n" + strikes + "\n\n" + result.lastEvents());
     if (result.picture() != null) {
-      Files.writeString(picture(result), result.picture());
+      write(picture(result), result.picture());
     }
     return file;
+  }
+
+  /**
+   * Unlike {@code Files.writeString}, it accepts half an emoji, which a faulty machine can make.
+   */
+  private static void write(Path file, String text) throws IOException {
+    Files.write(file, text.getBytes(StandardCharsets.UTF_8));
   }
 }

@@ -7,6 +7,8 @@ import dev.balsa.raft.spi.StateMachine;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.Objects;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +19,9 @@ public final class Payloads {
 
   /** Longer text is cut off. */
   public static final int MAX_CHARACTERS = 200;
+
+  /** A long run of one of the characters with which the simulator fills long strings. */
+  private static final Pattern REPEATED = Pattern.compile("(?=(.))(?:x{20,}|\\x{1F600}{20,})");
 
   private Payloads() {}
 
@@ -42,10 +47,22 @@ public final class Payloads {
   }
 
   private static String line(String text) {
-    String bounded =
-        text.length() <= MAX_CHARACTERS
-            ? text
-            : text.substring(0, MAX_CHARACTERS) + "... (" + text.length() + " characters)";
+    String bounded = text.length() <= MAX_CHARACTERS ? text : shorten(text);
     return bounded.replace("\n", "\\n").replace('\r', '?').replace('\033', '?');
+  }
+
+  /** Counts repeated characters first, so that one long string does not hide later components. */
+  private static String shorten(String text) {
+    String counted = REPEATED.matcher(text).replaceAll(Payloads::count);
+    int end = Math.min(counted.length(), MAX_CHARACTERS);
+    if (Character.isHighSurrogate(counted.charAt(end - 1))) {
+      end--;
+    }
+    return counted.substring(0, end) + "... (" + text.length() + " characters)";
+  }
+
+  private static String count(MatchResult run) {
+    int times = run.group().length() / run.group(1).length();
+    return "$1{" + times + " times}";
   }
 }
