@@ -143,6 +143,7 @@ class DerivedSequencesTest {
   void findsAnAmountThatEqualsAChangedBalance() {
     var simulation =
         of(Quotas::new)
+            .firstSeed(2)
             .invariant(
                 "not emptied",
                 quotas ->

@@ -257,7 +257,7 @@ public final class DerivedGenerator<T> implements Draw.Generator<T> {
       if (node.shape.kind() == Kind.ENUM) {
         out.writeUTF(Style.any(random, parts).name());
       } else if (node.shape.kind() == Kind.SEALED) {
-        int subtype = drawSubtype(parts, style);
+        int subtype = drawSubtype(node, style);
         out.writeUTF(parts.get(subtype).name());
         out.write(draw(node.children.get(subtype), style, TRIES));
       } else if (node.shape.kind() == Kind.RECORD) {
@@ -311,14 +311,12 @@ public final class DerivedGenerator<T> implements Draw.Generator<T> {
       return openCollections > 0 || random.oneIn(2) ? 0 : random.below(MAX_AWKWARD_ELEMENTS);
     }
 
-    private int drawSubtype(List<Part> subtypes, Style style) {
-      int left = random.below(subtypes.stream().mapToInt(part -> style.weight(part.name())).sum());
-      int chosen = -1;
-      while (left >= 0) {
-        chosen++;
-        left -= style.weight(subtypes.get(chosen).name());
-      }
-      return chosen;
+    private int drawSubtype(Node node, Style style) {
+      List<String> names = node.shape.parts().stream().map(Part::name).toList();
+      return names.indexOf(
+          node.equals(root)
+              ? context.chooseType(names, style::weight, random.nextLong())
+              : DrawContext.weighted(names, style::weight, random));
     }
   }
 

@@ -42,6 +42,7 @@ final class Affinities {
 
   private record Pair(Slot slot, @Nullable Origin origin) {}
 
+  final Prerequisites prerequisites = new Prerequisites();
   private final Map<Pair, Affinity> known = new LinkedHashMap<>();
 
   /** A null origin stands for new values. */

@@ -6,10 +6,12 @@ import dev.balsa.raft.simulator.search.EarlierValues.Origin;
 import dev.balsa.raft.simulator.search.EarlierValues.Value;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +34,9 @@ public final class DrawContext {
 
   private static final int MAX_AGE = 255;
 
+  /** How much more likely a type of command is once its prerequisites are met. */
+  private static final int READY_FACTOR = 10;
+
   private final long runSeed;
   private final long nowMillis;
   private final EarlierValues earlier;
@@ -44,6 +49,11 @@ public final class DrawContext {
 
   /** For each entity that the draw has named so far, the values of a call about it. */
   private final List<List<Value>> subjects = new ArrayList<>();
+
+  /** The answer of {@link #chooseType}; null if there was no choice. */
+  private @Nullable String type;
+
+  private boolean hasOutcome;
 
   /** The choices to repeat; null in an original draw. */
   private @Nullable Iterator<@Nullable Value> original;
@@ -63,6 +73,33 @@ public final class DrawContext {
   /** The replicated time, or a fixed one if the machine has none. */
   public long nowMillis() {
     return nowMillis;
+  }
+
+  /** The type of the whole command. It prefers those that the machine can accept by now. */
+  public String chooseType(List<String> types, ToIntFunction<String> weights, long seed) {
+    if (type == null) {
+      type =
+          weighted(
+              types,
+              each ->
+                  weights.applyAsInt(each)
+                      * (affinities.prerequisites.areMet(each) ? READY_FACTOR : 1),
+              SeededRandom.ofSeed(seed));
+    }
+    return type;
+  }
+
+  /** One of the choices, with a probability in proportion to its weight. */
+  public static String weighted(
+      List<String> choices, ToIntFunction<String> weights, SeededRandom random) {
+    int[] shares = choices.stream().mapToInt(weights).toArray();
+    int left = random.below(Arrays.stream(shares).sum());
+    int chosen = -1;
+    while (left >= 0) {
+      chosen++;
+      left -= shares[chosen];
+    }
+    return choices.get(chosen);
   }
 
   /** An earlier value of a fitting class; null if the component should get a new one. */
@@ -195,14 +232,24 @@ public final class DrawContext {
   }
 
   void onOutcome(boolean hasSucceeded) {
-    used.forEach(affinity -> affinity.onOutcome(hasSucceeded));
-    used.clear(); // a replay of the command is no new evidence
+    if (hasOutcome) {
+      return; // a replay of the command is no new evidence
+    }
+    hasOutcome = true;
+    // A command that comes too early is rejected whatever its values are.
+    if (hasSucceeded || type == null || affinities.prerequisites.areMet(type)) {
+      used.forEach(affinity -> affinity.onOutcome(hasSucceeded));
+    }
+    if (hasSucceeded && type != null) {
+      affinities.prerequisites.onSuccess(type);
+    }
   }
 
   /** A context that repeats this one's choices with the values of a shorter run. */
   DrawContext repeatIn(EarlierValues shorter) {
     DrawContext again = new DrawContext(runSeed, nowMillis, shorter, affinities);
     again.original = reused.iterator();
+    again.type = type;
     return again;
   }
 }

@@ -44,6 +44,7 @@ public final class EarlierResults {
   void begin(long seed, Affinities learned) {
     begin(seed);
     affinities = learned;
+    learned.prerequisites.beginRun();
   }
 
   /** The context for the next command or query. */

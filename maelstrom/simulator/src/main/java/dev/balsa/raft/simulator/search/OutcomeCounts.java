@@ -80,6 +80,12 @@ public final class OutcomeCounts {
     return counts;
   }
 
+  /** Whether some type was sent, and has never succeeded. */
+  boolean hasRejectedType() {
+    return counts.values().stream()
+        .anyMatch(outcomes -> !outcomes.isEmpty() && !outcomes.containsKey(SUCCEEDED));
+  }
+
   /** Warns of each type that was sent, and has succeeded neither here nor in the other runs. */
   public void warnOfRejectedTypes(OutcomeCounts others, Warnings warnings, boolean isDerived) {
     String remedy =

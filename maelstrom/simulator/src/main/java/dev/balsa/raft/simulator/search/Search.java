@@ -31,6 +31,7 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
   /** Derived commands vary more than written ones, and each run draws from other pools. */
   private static final int DERIVED_RUNS_WITH_DATABASE = 24;
 
+  private static final int MAX_RUNS_WITH_DATABASE = 100;
   private static final int STEPS = 100;
   static final long START_MILLIS = Instant.parse("2030-01-01T00:00:00Z").toEpochMilli();
   private static final long MAX_WAIT_MILLIS = Duration.ofDays(2).toMillis();
@@ -42,7 +43,7 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
   private final Codec<C> codec;
   private final Draw.Generator<C> generator;
   private final int olderVersion;
-  private final int runsWithDatabase;
+  private final boolean isDerived;
   private final Affinities affinities = new Affinities();
   private final OutcomeCounts outcomes;
   private boolean isStateConstant = true;
@@ -61,7 +62,7 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
     this.generator = generator;
     this.olderVersion = olderVersion;
     this.outcomes = outcomes;
-    this.runsWithDatabase = isDerived ? DERIVED_RUNS_WITH_DATABASE : RUNS_WITH_DATABASE;
+    this.isDerived = isDerived;
   }
 
   /** Returns the first failure, shrunk; null if there is none. */
@@ -82,7 +83,7 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
       if (found != null) {
         return found;
       }
-      runs = replay.isOnHeap() ? RUNS : runsWithDatabase;
+      runs = replay.isOnHeap() ? RUNS : runsWithDatabase();
     }
     if (isStateConstant) {
       spec.warnings()
@@ -92,6 +93,14 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
                   "So the simulation tests little. Generate commands that the machine accepts."));
     }
     return null;
+  }
+
+  /** Searches longer before it reports a type as always rejected, which may end a long workflow. */
+  private int runsWithDatabase() {
+    if (!isDerived) {
+      return RUNS_WITH_DATABASE;
+    }
+    return outcomes.hasRejectedType() ? MAX_RUNS_WITH_DATABASE : DERIVED_RUNS_WITH_DATABASE;
   }
 
   /** The twin is too slow for every run, but one restore shows a field that only rare runs set. */
