@@ -73,6 +73,8 @@
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- Fixed so that two builds of one commit are equal byte for byte. -->
+    <!-- With milliseconds, so that a source that was saved just before a build counts as older. -->
+    <maven.build.timestamp.format>yyyy-MM-dd HH:mm:ss.SSS Z</maven.build.timestamp.format>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <!-- Where the module's jar goes: a module with a script keeps it apart from the others, in target/main. -->
@@ -736,6 +738,30 @@
             <id>default-testCompile</id>
             <configuration>
               <useModulePath>false</useModulePath>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <!--
+              Shows the scripts that this module's jars are being replaced, and when the whole build began. See balsa_is_packaged
+              in lib.sh. An earlier phase would also run in "mvn test", which leaves the jars as they are.
+            -->
+            <id>record-start-of-build</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <delete file="${project.build.directory}/packaged.txt"/>
+                <touch file="${project.build.directory}/started" mkdirs="true" verbose="false"
+                       datetime="${maven.build.timestamp}" pattern="${maven.build.timestamp.format}"/>
+              </target>
             </configuration>
           </execution>
         </executions>

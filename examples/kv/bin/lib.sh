@@ -232,17 +232,18 @@ balsa_is_outdated() {
 }
 
 # balsa_is_packaged MODULE DEPENDENCY...: whether a build such as `mvn install` has left the module's jars in target/main and
-# target/lib, made of the current sources. Maven writes target/packaged.txt when it has copied the last of them.
+# target/lib, made of the current sources. Maven deletes target/packaged.txt before it writes the first of them, and writes it
+# after the last. It gives target/started the time at which that build began, so a source that was saved meanwhile is newer.
 balsa_is_packaged() {
   local target="$BALSA_ROOT/$1/target" module jar jars modules=("$1")
-  [ -d "$target/main" ] && [ -d "$target/lib" ] || return 1
-  ! balsa_is_outdated "$target/packaged.txt" "$@" || return 1
+  [ -f "$target/packaged.txt" ] && [ -d "$target/main" ] && [ -d "$target/lib" ] || return 1
+  ! balsa_is_outdated "$target/started" "$@" || return 1
   # Without -am, Maven takes the other modules from its local repository, where they can be of any age.
   ! grep -qE '/dev/balsa/[^/:]+/[0-9][^/:]*/[^/:]+\.jar' "$target/packaged.txt" || return 1
   for module in "${@:2}"; do
     if [ "$module" = raft-core ]; then modules+=(raft-core/{algorithm,host,service}); else modules+=("$module"); fi
   done
-  # A source that was saved during a long build is older than that file, but newer than the jar of its own module.
+  # A build of only some modules may also have used an earlier jar in the checkout.
   for module in "${modules[@]}"; do
     jars=$BALSA_ROOT/$module/target
     [ ! -d "$jars/main" ] || jars+=/main
@@ -284,7 +285,7 @@ balsa_build() {
     elif balsa_is_in_use "$run"; then
       echo "${0##*/}: sources have changed, but a process runs from the build: using the build as it is" >&2
     elif balsa_is_packaged "$@"; then
-      balsa_take "$1" "$BALSA_ROOT/$1/target/packaged.txt"
+      balsa_take "$1" "$BALSA_ROOT/$1/target/started"
     else
       balsa_maven "$1"
     fi
@@ -327,8 +328,7 @@ balsa_maven() {
   fi
   # Stamped with the time at which the build began: what was saved meanwhile is newer.
   balsa_take "$1" "$started"
-  # Maven's own stamp has the time at which the build ended, and would hide such a change.
-  rm -f -- "$started" "$BALSA_ROOT/$1/target/packaged.txt"
+  rm -f -- "$started"
 }
 
 # balsa_archive_classes CLASS_PATH ARCHIVE [strict]: writes a class-data (CDS) archive of the classes that members and

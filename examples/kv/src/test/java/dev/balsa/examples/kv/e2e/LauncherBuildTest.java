@@ -41,6 +41,7 @@ class LauncherBuildTest {
           "raft-transport-netty");
 
   private static final Instant CLONED = Instant.parse("2020-01-01T00:00:00Z");
+  private static final Instant STARTED = CLONED.plusSeconds(50);
   private static final Instant COMPILED = CLONED.plusSeconds(100);
   private static final Instant PACKAGED = CLONED.plusSeconds(200);
 
@@ -69,6 +70,7 @@ class LauncherBuildTest {
       write(module + "/target/library-1.jar", "", COMPILED);
     }
     for (String module : List.of(ADMIN, WAL)) {
+      write(module + "/target/started", "", STARTED);
       write(module + "/target/main/tool-1.jar", "first", COMPILED);
       write(module + "/target/lib/raft-core-1.jar", "", COMPILED);
       // The checkout's path resembles Balsa's folder in a Maven repository.
@@ -112,6 +114,7 @@ class LauncherBuildTest {
   void takesTheJarsOfALaterInstall() throws IOException {
     run(ADMIN_SCRIPT).succeeds();
     write(SOURCE, "changed", PACKAGED.plusSeconds(1));
+    write(ADMIN + "/target/started", "", PACKAGED.plusSeconds(2));
     write("raft-core/host/target/library-1.jar", "", PACKAGED.plusSeconds(2));
     write(ADMIN + "/target/main/tool-1.jar", "second", PACKAGED.plusSeconds(3));
     write(ADMIN + "/target/packaged.txt", "", PACKAGED.plusSeconds(4));
@@ -131,6 +134,20 @@ class LauncherBuildTest {
   @Test
   void buildsAfterAChangeDuringMavensBuild() throws IOException {
     write(SOURCE, "changed", COMPILED.plusSeconds(1));
+    assertBuilds();
+  }
+
+  /** A directory changes when a source in it is deleted. */
+  @ParameterizedTest
+  @ValueSource(strings = {SOURCE, "raft-core/host/src/main", "raft-core/host/pom.xml"})
+  void buildsAfterAChangeBetweenTheBuildsStartAndTheJar(String changed) throws IOException {
+    Files.setLastModifiedTime(file(changed), FileTime.from(STARTED.plusSeconds(1)));
+    assertBuilds();
+  }
+
+  @Test
+  void buildsIfTheBuildUsedAnOutdatedJar() throws IOException {
+    write("raft-core/host/target/library-1.jar", "", CLONED.minusSeconds(1));
     assertBuilds();
   }
 
