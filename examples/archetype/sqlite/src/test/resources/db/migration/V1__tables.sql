@@ -3,7 +3,9 @@
 
 CREATE TABLE stock (
   item TEXT NOT NULL PRIMARY KEY,
-  on_hand INTEGER NOT NULL CHECK (on_hand >= 0)
+  on_hand INTEGER NOT NULL CHECK (on_hand >= 0),
+  -- The sum of the item's reservations, so that no command has to read them all.
+  reserved INTEGER NOT NULL DEFAULT 0
 );
 
 CREATE TABLE reservations (
@@ -11,5 +13,3 @@ CREATE TABLE reservations (
   item TEXT NOT NULL REFERENCES stock (item),
   quantity INTEGER NOT NULL CHECK (quantity > 0)
 );
-
-CREATE INDEX reservations_by_item ON reservations (item, quantity);

@@ -47,12 +47,7 @@ final class SampleMachine extends JdbcMachine<Command, Result> implements Versio
   private static final MigrationFiles SQL_FILES =
       MigrationFiles.load(SampleMachine.class, "db/migration");
 
-  private static final String SELECT_STOCK =
-      """
-      SELECT item, on_hand,
-        (SELECT COALESCE(SUM(quantity), 0) FROM reservations WHERE item = stock.item) AS reserved
-      FROM stock
-      """;
+  private static final String SELECT_STOCK = "SELECT item, on_hand, reserved FROM stock ";
 
   SampleMachine() {
     super(SqlDatabase.sqlite(), PROTOCOL.commands(), PROTOCOL.results(), SQL_FILES.schema());
@@ -103,6 +98,18 @@ final class SampleMachine extends JdbcMachine<Command, Result> implements Versio
     throw new IllegalStateException("answer has no branch for " + query);
   }
 
+  /** The simulation's invariant. It reads every row, so no command or query calls it. */
+  boolean areReservationsConsistent() {
+    String wrongItems =
+        """
+        SELECT item FROM stock
+        WHERE reserved > on_hand
+          OR reserved <> (SELECT COALESCE(SUM(quantity), 0) FROM reservations WHERE item = stock.item)
+        ORDER BY item
+        """;
+    return queryFirst(wrongItems, row -> row.getString("item")).isEmpty();
+  }
+
   private Stock restock(String item, long quantity) {
     checkItem(item);
     checkQuantity(quantity);
@@ -129,12 +136,12 @@ final class SampleMachine extends JdbcMachine<Command, Result> implements Versio
           "out-of-stock", "only " + available + " units are available, not " + quantity);
     }
     update("INSERT INTO reservations (id, item, quantity) VALUES (?, ?, ?)", id, item, quantity);
+    update("UPDATE stock SET reserved = reserved + ? WHERE item = ?", quantity, item);
     return new Reservation(id, item, quantity);
   }
 
   private Stock ship(long reservationId) {
-    Reservation reservation = reservation(reservationId);
-    update("DELETE FROM reservations WHERE id = ?", reservationId);
+    Reservation reservation = endReservation(reservationId);
     update(
         "UPDATE stock SET on_hand = on_hand - ? WHERE item = ?",
         reservation.quantity(),
@@ -143,9 +150,17 @@ final class SampleMachine extends JdbcMachine<Command, Result> implements Versio
   }
 
   private Stock cancel(long reservationId) {
-    Reservation reservation = reservation(reservationId);
-    update("DELETE FROM reservations WHERE id = ?", reservationId);
-    return stock(reservation.item());
+    return stock(endReservation(reservationId).item());
+  }
+
+  private Reservation endReservation(long id) {
+    Reservation reservation = reservation(id);
+    update("DELETE FROM reservations WHERE id = ?", id);
+    update(
+        "UPDATE stock SET reserved = reserved - ? WHERE item = ?",
+        reservation.quantity(),
+        reservation.item());
+    return reservation;
   }
 
   private Stock stock(String item) {

@@ -2,9 +2,7 @@
 package dev.balsa.examples.sample;
 
 import dev.balsa.examples.sample.SampleApi.Command;
-import dev.balsa.examples.sample.SampleApi.ListStock;
 import dev.balsa.examples.sample.SampleApi.Result;
-import dev.balsa.examples.sample.SampleApi.StockPage;
 import dev.balsa.raft.simulator.Simulation;
 import dev.balsa.raft.simulator.TypedSimulation;
 import org.junit.jupiter.api.Tag;
@@ -28,16 +26,13 @@ class SampleSimulationTest {
     System.out.println(simulation().seeds(2).check());
   }
 
+  /** The simulator knows no business rules, so state each as an invariant. */
   private static TypedSimulation<Command, Result, SampleMachine> simulation() {
     return Simulation.of(SampleMachine::new, SampleApi.PROTOCOL.commands())
         .queries(SampleMachine::answer, SampleApi.PROTOCOL.queries())
-        .invariant("only units on hand are reserved", SampleSimulationTest::isNothingOversold)
+        .invariant(
+            "reserved is the sum of the reservations, and at most the units on hand",
+            SampleMachine::areReservationsConsistent)
         .failOnWarnings();
-  }
-
-  /** The simulator knows no business rules, so state each as an invariant like this one. */
-  private static boolean isNothingOversold(SampleMachine machine) {
-    StockPage page = (StockPage) machine.answer(new ListStock(""));
-    return page.stocks().stream().allMatch(stock -> stock.available() >= 0);
   }
 }
