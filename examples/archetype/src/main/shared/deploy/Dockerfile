@@ -17,4 +17,6 @@ USER 10001:10001
 WORKDIR /etc/__artifactId__
 VOLUME /var/lib/__artifactId__
 EXPOSE 7100 7200 7400
-ENTRYPOINT ["java", "-XX:MaxRAMPercentage=50", "-XX:+ExitOnOutOfMemoryError", "-jar", "/opt/__artifactId__/__artifactId__.jar"]
+# With less than about 1792 MB or two CPUs, the JVM would choose Serial GC, whose long pauses can
+# cause elections.
+ENTRYPOINT ["java", "-XX:+UseG1GC", "-XX:MaxRAMPercentage=50", "-XX:+ExitOnOutOfMemoryError", "-jar", "/opt/__artifactId__/__artifactId__.jar"]

@@ -6,11 +6,35 @@
 
 project=$(CDPATH='' cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.." && pwd)
 
+# service_jar: prints the path of the service's jar.
+service_jar() {
+  local jar jars=()
+  for jar in "$project"/target/*.jar; do
+    case $jar in *-sources.jar | *-javadoc.jar | *-tests.jar) continue ;; esac
+    if [ -f "$jar" ]; then jars+=("$jar"); fi
+  done
+  if [ ${#jars[@]} -ne 1 ]; then
+    echo "$project/target needs one jar of the service, not ${#jars[@]}; run 'mvn clean', and build as deploy/README.md shows" >&2
+    return 1
+  fi
+  printf '%s\n' "${jars[0]}"
+}
+
+# service COMMAND...: runs one of the service's own commands, such as history or rewind.
+service() {
+  local jar
+  jar=$(service_jar) || return
+  java -Xmx768m -jar "$jar" "$@"
+}
+
 # start_member ID [SETTING...]: starts member 1 to 9, with its data in data/ID and its log in ID.log.
 start_member() {
-  # A variable, so that an argument can override it.
-  BALSA_JOIN=127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103 \
-    java -Xmx768m -XX:+ExitOnOutOfMemoryError -jar "$project/target/__artifactId__.jar" \
+  local jar
+  jar=$(service_jar) || return
+  # These are variables, so that an argument can override them. A trial must not write into the
+  # folder of production's backups.
+  BALSA_JOIN=127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103 BALSA_BACKUP_DIR='' \
+    java -Xmx768m -XX:+ExitOnOutOfMemoryError -jar "$jar" \
     --config="$project/deploy/production.properties" --id="$1" --data-dir="data/$1" \
     --peer.bind="127.0.0.1:710$1" --remote.bind="127.0.0.1:720$1" \
     --management.bind="127.0.0.1:740$1" "${@:2}" 2>>"$1.log" &

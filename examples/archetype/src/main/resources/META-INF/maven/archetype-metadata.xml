@@ -24,6 +24,7 @@
       <directory/>
       <includes>
         <include>.dockerignore</include>
+        <include>.gitattributes</include>
         <include>.gitignore</include>
         <include>README.md</include>
         <include>trial.properties</include>
@@ -34,6 +35,7 @@
       <excludes>
         <exclude>balsa-admin</exclude>
         <exclude>trial-certificates.sh</exclude>
+        <exclude>trial.sh</exclude>
       </excludes>
     </fileSet>
     <fileSet>
@@ -41,6 +43,7 @@
       <includes>
         <include>balsa-admin</include>
         <include>trial-certificates.sh</include>
+        <include>trial.sh</include>
       </includes>
     </fileSet>
   </fileSets>

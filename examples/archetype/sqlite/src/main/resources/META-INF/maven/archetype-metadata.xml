@@ -35,6 +35,7 @@
       <directory/>
       <includes>
         <include>.dockerignore</include>
+        <include>.gitattributes</include>
         <include>.gitignore</include>
         <include>README.md</include>
       </includes>
@@ -44,6 +45,7 @@
       <excludes>
         <exclude>balsa-admin</exclude>
         <exclude>trial-certificates.sh</exclude>
+        <exclude>trial.sh</exclude>
       </excludes>
     </fileSet>
     <fileSet>
@@ -51,6 +53,7 @@
       <includes>
         <include>balsa-admin</include>
         <include>trial-certificates.sh</include>
+        <include>trial.sh</include>
       </includes>
     </fileSet>
   </fileSets>
