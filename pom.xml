@@ -72,9 +72,9 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <!-- Fixed so that two builds of one commit are equal byte for byte. -->
     <!-- With milliseconds, so that a source that was saved just before a build counts as older. -->
     <maven.build.timestamp.format>yyyy-MM-dd HH:mm:ss.SSS Z</maven.build.timestamp.format>
+    <!-- Fixed so that two builds of one commit are equal byte for byte. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <!-- Where the module's jar goes: a module with a script keeps it apart from the others, in target/main. -->
