@@ -164,6 +164,8 @@ class PodsTest extends Applications {
     run(1, founders);
     awaitVote(1);
     empty(0);
+    // Pod 0 has transferred its leadership. Until pod 1 steps down, it could repair pod 0 alone.
+    await(() -> node(1).status().leader() == 0);
     run(0, founders);
     assertThat(node(0).status().membership().isSoleVoter(1)).isFalse();
     assertNoLeader(0);
