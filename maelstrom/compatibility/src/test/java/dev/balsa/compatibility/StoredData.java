@@ -26,11 +26,15 @@ enum StoredData {
   FENCE(Build.RELEASE_9230B7E9),
   SERVER(Build.RELEASE_7E802C14),
   CONVERTED(Build.RELEASE_339CF3B4),
-  DIVIDED(Build.RELEASE_9A140618);
+  DIVIDED(Build.RELEASE_9A140618),
+  GENERATED(Build.RELEASE_310E9850);
 
-  /** Files that name paths, such as text logs, and the native library that the ledger unpacks. */
+  /**
+   * Files that name paths, such as text logs, compiled classes, and the native library that the
+   * ledger unpacks.
+   */
   private static final Pattern LEFT_OUT =
-      Pattern.compile("LOG(\\.old.*)?|.*\\.(out|trace\\.db)|backup-folder|librocksdb.*");
+      Pattern.compile("LOG(\\.old.*)?|.*\\.(out|class|trace\\.db)|backup-folder|librocksdb.*");
 
   private final Build firstRelease;
 
@@ -71,6 +75,7 @@ enum StoredData {
       case FENCE -> new FenceScenario(release, home, ports.addresses(2));
       case SERVER -> new ServerScenario(release, home, ports.addresses(2));
       case CONVERTED -> new ConvertedScenario(release, home, ports.addresses(2));
+      case GENERATED -> new GeneratedScenario(release, home, ports.addresses(2));
       case DIVIDED -> new DividedScenario(release, home, ports.addresses(2));
     };
   }
