@@ -376,14 +376,18 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
     }
     try {
       db = RocksDB.open(options, RocksNative.nameOf(directory));
-      byte[] owner = db.get(OWNER);
-      context.checkOwner(owner == null ? null : new String(owner, UTF_8));
-      db.put(OWNER, context.owner().getBytes(UTF_8));
+      checkAndStoreOwner();
       markOptionsSafe();
       return storedIndex();
     } catch (RocksDBException e) {
       throw RocksFailures.classify(directory, e);
     }
+  }
+
+  private void checkAndStoreOwner() throws RocksDBException {
+    byte[] owner = db.get(OWNER);
+    context.checkOwner(owner == null ? null : new String(owner, UTF_8));
+    db.put(OWNER, context.owner().getBytes(UTF_8));
   }
 
   private void markOptionsSafe() throws IOException {
@@ -456,6 +460,8 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
     markOptionsSafe();
     try {
       db = RocksDB.open(options, RocksNative.nameOf(directory));
+      // At the next start, the host could not distinguish a restored database from a foreign one.
+      checkAndStoreOwner();
       commit(index);
       db.flushWal(true);
       isHalfInstalled = false;

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.rocksdb;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.RejectedException;
@@ -26,6 +28,7 @@ import org.rocksdb.IndexType;
 import org.rocksdb.Options;
 import org.rocksdb.PlainTableConfig;
 import org.rocksdb.RemoveEmptyValueCompactionFilter;
+import org.rocksdb.RocksDB;
 import org.rocksdb.VectorMemTableConfig;
 
 /**
@@ -232,6 +235,20 @@ class RocksReplicasTest {
           return "put," + key + "," + value;
         }
       }
+    }
+  }
+
+  @Test
+  void anInstallationChecksTheOwnerOfItsCheckpoint() throws Exception {
+    ScriptMachine machine = new ScriptMachine(options -> {}).openIn(newDirectory(), false);
+    Path checkpoint = root.resolve("checkpoint");
+    machine.checkpoint(checkpoint).write();
+    try (RocksDB copy = RocksDB.open(checkpoint.toString())) {
+      copy.put(new byte[] {'o'}, "cluster 9 group 9".getBytes(UTF_8));
+      assertThatThrownBy(() -> machine.install(checkpoint, 5))
+          .hasMessageContaining("cluster 9 group 9");
+    } finally {
+      machine.close();
     }
   }
 }

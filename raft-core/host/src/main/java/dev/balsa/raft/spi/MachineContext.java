@@ -60,10 +60,9 @@ public interface MachineContext {
    * founded on existing data, any earlier owner is accepted, and after an offline recovery the
    * former cluster is.
    *
-   * <p>A restored or copied group also accepts the owner that came in its installed checkpoint.
-   * Unless {@link DurableStateMachine#install} calls this method too, the host looks for that owner
-   * as plain text in the checkpoint's files. If it finds none, as in compressed or encrypted files,
-   * it accepts the first owner that is checked afterwards.
+   * <p>A restored or copied group also accepts the first owner that is checked after it has
+   * installed a checkpoint. So call this in {@link DurableStateMachine#install} too, with the
+   * checkpoint's owner. Otherwise a database that is exchanged before the next start is accepted.
    *
    * @param stored what the database holds; null or empty for a new one
    * @throws IllegalStateException if it names another owner

@@ -9,7 +9,6 @@ import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineControl;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -104,9 +103,8 @@ final class Installer {
   /** Has the machine install the checkpoint. May be repeated after a failure. */
   void finish(long index) throws IOException {
     // A restored group's log never begins in the first generation.
-    boolean mayInherit = Founding.generationOf(index) > 0;
-    if (mayInherit) {
-      files.inheritedOwner().beforeInstall();
+    if (Founding.generationOf(index) > 0) {
+      MachineDirectory.write(files.inheritedOwner(), MachineBinding.ANY_OWNER);
     }
     try {
       machine.install(files.of(Stage.INSTALLING, index), index);
@@ -118,12 +116,6 @@ final class Installer {
         LOG.warn("the installation has failed; the old database is in {}", files.previous());
       }
       throw e;
-    }
-    if (mayInherit) {
-      // Every index of a copy carries the mark of its founding.
-      boolean isCopy = new Founding(1, index).isCopy();
-      String identity = Objects.requireNonNullElse(files.identity(), "");
-      files.inheritedOwner().afterInstall(files.of(Stage.INSTALLING, index), isCopy, identity);
     }
     onReplaced();
     // Those that have failed go first, or a restart would install one of them.

@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class MachineBinding implements MachineContext {
+  /** In place of an inherited owner that is not known yet. */
+  static final String ANY_OWNER = "any";
+
   private final LogIdentity log;
   private final long group;
   private final MachineDirectory files;
@@ -96,9 +99,19 @@ final class MachineBinding implements MachineContext {
     }
   }
 
+  /**
+   * A checkpoint of a restored group may still name the backup's cluster, and that of a copied
+   * shard its source, also on a member that never saw the backup. So the first owner that is
+   * checked after an installation is accepted, and after that no other.
+   */
   private boolean isInherited(String stored) {
     try {
-      return files.inheritedOwner().accepts(stored, group);
+      String inherited = MachineDirectory.read(files.inheritedOwner());
+      if (ANY_OWNER.equals(inherited)) {
+        MachineDirectory.write(files.inheritedOwner(), stored);
+        return true;
+      }
+      return stored.equals(inherited);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

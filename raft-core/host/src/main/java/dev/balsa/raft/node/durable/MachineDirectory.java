@@ -213,8 +213,9 @@ public final class MachineDirectory {
     return path.resolve("previous");
   }
 
-  InheritedOwner inheritedOwner() {
-    return new InheritedOwner(path.resolve("inherited-owner"));
+  /** See {@link MachineBinding#checkOwner}. */
+  Path inheritedOwner() {
+    return path.resolve("inherited-owner");
   }
 
   /** Whether it holds anything besides its identity and a checkpoint that waits to be installed. */
