@@ -52,6 +52,7 @@
     <module>examples/integrations/rocksdb</module>
     <module>examples/integrations/micrometer</module>
     <module>examples/integrations/server</module>
+    <module>examples/integrations/opentelemetry/api</module>
     <module>examples/integrations/opentelemetry</module>
     <module>examples/integrations/spring-boot-starter</module>
     <module>examples/integrations/bom</module>

@@ -17,7 +17,7 @@
   <properties>
     <release.skip>false</release.skip>
     <test.compiler>${quick.compiler}</test.compiler>
-    <!-- That of Spring Boot 3.5. A newer API would stop the spans of an application with an older SDK. -->
+    <!-- That of Spring Boot 3.5. The code is compiled against it, so that it uses nothing newer. -->
     <opentelemetry.minimum.version>1.49.0</opentelemetry.minimum.version>
   </properties>
 
@@ -27,9 +27,16 @@
       <artifactId>raft-core</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>balsa-opentelemetry-api</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+    </dependency>
+    <dependency>
       <groupId>io.opentelemetry</groupId>
       <artifactId>opentelemetry-api</artifactId>
       <version>${opentelemetry.minimum.version}</version>
+      <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>io.opentelemetry</groupId>
