@@ -25,6 +25,7 @@ final class Caller implements Source {
   int open;
   boolean isPatient;
   boolean isGone;
+  long timeoutNanos = NO_TIMEOUT;
 
   Caller(SlowGroup slow, long member) {
     this.slow = slow;
@@ -44,6 +45,11 @@ final class Caller implements Source {
   @Override
   public boolean isAbandoned() {
     return isGone;
+  }
+
+  @Override
+  public long timeoutNanos() {
+    return timeoutNanos;
   }
 
   /** Makes one attempt for each call. */

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,6 +20,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Admission harms no caller that arrival order would serve; see {@link MixSearch}. */
 @Timeout(1200)
 class MixSearchTest {
+  /** The share of fresh mixes that may fail, as overload.md states it. */
+  private static final double ACCEPTED_RATE = 0.03;
+
   /** In each, the release 9a140618 lets a front end's calls fail. */
   @ParameterizedTest
   @ValueSource(longs = {6, 43})
@@ -66,16 +70,39 @@ class MixSearchTest {
     } while (System.nanoTime() - end < 0);
 
     List<MixVerdict> failed = verdicts.stream().filter(each -> !each.faults.isEmpty()).toList();
+    // A single seed is a replay, which must show its fault.
+    int allowed = verdicts.size() == 1 ? 0 : allowedFailures(verdicts.size());
     Files.writeString(
         Path.of("target", "mixes.txt"),
-        "%s mixes from seed %s: %s failed, %s had delays, and %s were exempt as overloaded%n"
-            .formatted(
-                verdicts.size(),
-                first,
-                failed.size(),
-                verdicts.stream().filter(each -> !each.delays.isEmpty()).count(),
-                verdicts.stream().filter(each -> each.isVacuous).count()));
-    assertThat(failed).isEmpty();
+        "%s mixes from seed %s: %s failed (%.1f %%; at most %s may), %s had delays, and %s were exempt as overloaded%n"
+                .formatted(
+                    verdicts.size(),
+                    first,
+                    failed.size(),
+                    100.0 * failed.size() / verdicts.size(),
+                    allowed,
+                    verdicts.stream().filter(each -> !each.delays.isEmpty()).count(),
+                    verdicts.stream().filter(each -> each.isVacuous).count())
+            + failed.stream().map(each -> each + "\n").collect(Collectors.joining()));
+    assertThat(failed).hasSizeLessThanOrEqualTo(allowed);
+  }
+
+  /** The count that a search at the accepted rate exceeds once in a hundred times (binomial). */
+  private static int allowedFailures(int mixes) {
+    double logProbability = mixes * Math.log(1 - ACCEPTED_RATE);
+    int count = 0;
+    for (double sum = Math.exp(logProbability); sum < 0.99; sum += Math.exp(logProbability)) {
+      logProbability += Math.log((mixes - count) * ACCEPTED_RATE / (1 - ACCEPTED_RATE));
+      logProbability -= Math.log(++count);
+    }
+    return count;
+  }
+
+  @Test
+  void aSearchFailsOnlySignificantlyAboveTheAcceptedRate() {
+    assertThat(allowedFailures(10)).isEqualTo(2);
+    assertThat(allowedFailures(100)).isEqualTo(8);
+    assertThat(allowedFailures(100_000)).isBetween(3100, 3150);
   }
 
   private static void search(long first, long last) {

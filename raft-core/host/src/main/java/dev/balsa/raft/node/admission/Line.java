@@ -104,6 +104,11 @@ final class Line {
       return own.isKnown();
     }
 
+    /** Whether commands are in the log, and none of the type has returned yet. */
+    boolean awaitsFirstAnswer() {
+      return inLog > 0 && answers == 0 && !ofAllLines.isKnown();
+    }
+
     /** 0 until one of this line's commands has run, and low until several have. */
     long ownCost() {
       return Math.min(own.mean(), own.meanNear(ofAllLines.mean()));

@@ -108,6 +108,8 @@ final class OverdueCommands {
         lines.add(line);
       }
     }
+    // Commands of unknown cost count as no work, so all would seem overdue while apply is blocked.
+    lines.removeIf(OverdueCommands::hasNothingToTake);
     int callers = lines.size();
     reportBacklog(demandOf(lines, line -> !line.isPatient, now));
     long shards = otherShards();
@@ -140,13 +142,17 @@ final class OverdueCommands {
       do {
         taken += Math.max(1, next.first().kind.cost());
         to.accept(next.removeFirst());
-      } while (taken < QUANTUM && next.size() > 0 && window.hasOverdueRoom(callers, 0));
+      } while (taken < QUANTUM && !hasNothingToTake(next) && window.hasOverdueRoom(callers, 0));
       next.overdueTurn = turn + (isSmall ? taken / 2 : taken);
       credit -= taken;
-      if (next.size() == 0) {
+      if (hasNothingToTake(next)) {
         lines.remove(next);
       }
     }
+  }
+
+  private static boolean hasNothingToTake(Line line) {
+    return line.size() == 0 || line.first().kind.awaitsFirstAnswer();
   }
 
   /**
@@ -220,13 +226,19 @@ final class OverdueCommands {
   /** The pools, bursts and imports that are overdue. */
   List<Line> late(Collection<Line> busy, long now) {
     long work = demandOf(busy, line -> true, now) + otherShards();
+    // Arrival order is no aim where it would make another caller miss its deadline.
+    long shortest = Long.MAX_VALUE;
+    for (Line line : busy) {
+      shortest = Math.min(shortest, line.first().origin.source().timeoutNanos());
+    }
     List<Line> late = new ArrayList<>();
     for (Line line : busy) {
       // The end of a burst is not late merely because the rest has run.
       long ahead = work - line.work() + line.peakWork();
       // An import yields to the others until it has waited twice as long.
       long allowed = (line.isPatient ? 2 * ahead : ahead) + GRACE;
-      if (line.age(now) > allowed && !line.growth.hasJustGrown(now) && !overload.isShortened()) {
+      boolean isLate = line.age(now) > allowed && allowed < shortest;
+      if (isLate && !line.growth.hasJustGrown(now) && !overload.isShortened()) {
         late.add(line);
       }
     }
