@@ -33,14 +33,22 @@ final class Misreading {
           "BigInteger", List.of("byte[]"),
           "URI", List.of("String", "byte[]"));
 
+  private static final String RENAME_ADVICE =
+      ". A rename that reuses another component's name looks like a move; choose a new name, or free the name in an earlier release";
+
+  /**
+   * {@code records} is "the writer's record differs from the reader's". The advice may be empty.
+   */
+  record Difference(String records, String advice) {}
+
   private final DataInputStream in;
 
   private Misreading(ByteString value) {
     this.in = new DataInputStream(value.newInput());
   }
 
-  /** Returns "the writer's record differs from the reader's", or null if it finds none. */
-  static @Nullable String find(ByteString value, Shape writer, Shape reader) {
+  /** Returns null if it finds none. */
+  static @Nullable Difference find(ByteString value, Shape writer, Shape reader) {
     if (writer.kind() == Kind.OPAQUE || reader.kind() == Kind.OPAQUE) {
       return null;
     }
@@ -52,7 +60,7 @@ final class Misreading {
   }
 
   /** Consumes one value. The last two arguments are the records or root types that enclose it. */
-  private @Nullable String walk(Shape written, Shape read, Shape inWriter, Shape inReader)
+  private @Nullable Difference walk(Shape written, Shape read, Shape inWriter, Shape inReader)
       throws IOException {
     // Another kind of type is left to the reader's codec, which reads the value or fails.
     Shape expected = read.kind() == written.kind() ? read : written;
@@ -66,27 +74,27 @@ final class Misreading {
       }
       default -> {
         var unused = BytesToJson.readScalar(written, in);
-        yield isRetyped(written, expected) ? difference(inWriter, inReader) : null;
+        yield isRetyped(written, expected) ? difference(inWriter, inReader, "") : null;
       }
     };
   }
 
-  private @Nullable String walkRecord(Shape written, Shape read) throws IOException {
+  private @Nullable Difference walkRecord(Shape written, Shape read) throws IOException {
     int count = in.readUnsignedByte();
-    String found = null;
+    Difference found = null;
     for (int i = 0; found == null && i < count; i++) {
       Part own = written.parts().get(i);
       Part other = i < read.parts().size() ? read.parts().get(i) : own;
       found =
           hasMoved(own, written, other, read)
-              ? difference(written, read)
+              ? difference(written, read, RENAME_ADVICE)
               : walk(own.shape(), other.shape(), written, read);
     }
     return found;
   }
 
-  private @Nullable String walkContainer(Shape written, Shape read, Shape inWriter, Shape inReader)
-      throws IOException {
+  private @Nullable Difference walkContainer(
+      Shape written, Shape read, Shape inWriter, Shape inReader) throws IOException {
     List<Part> own = written.parts();
     if (own.isEmpty()) {
       // Its elements would consume no bytes, so the value's length would not bound the loop.
@@ -94,7 +102,7 @@ final class Misreading {
     }
     List<Part> other = read.parts().size() == own.size() ? read.parts() : own;
     int count = written.name().equals("Optional") ? in.readUnsignedByte() : in.readInt();
-    String found = null;
+    Difference found = null;
     for (int element = 0; element < count && found == null; element++) {
       for (int i = 0; i < own.size() && found == null; i++) {
         found = walk(own.get(i).shape(), other.get(i).shape(), inWriter, inReader);
@@ -134,7 +142,7 @@ final class Misreading {
         && !PLAIN_FORMS.getOrDefault(other.name(), List.of()).contains(one.name());
   }
 
-  private static String difference(Shape written, Shape read) {
-    return written.declaration() + " differs from " + read.declaration();
+  private static Difference difference(Shape written, Shape read, String advice) {
+    return new Difference(written.declaration() + " differs from " + read.declaration(), advice);
   }
 }

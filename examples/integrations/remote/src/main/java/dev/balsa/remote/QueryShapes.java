@@ -47,13 +47,13 @@ record QueryShapes(Shape queries, Shape answers) {
   /** The refusal of this client's query or watch if that server misreads it; otherwise null. */
   @Nullable Failure checkQuery(QueryShapes server, RequestOrBuilder request) {
     ByteString query = request.hasWatch() ? request.getWatch().getQuery() : request.getQuery();
-    String difference = Misreading.find(query, queries, server.queries);
+    Misreading.Difference difference = Misreading.find(query, queries, server.queries);
     return difference == null
         ? null
         : Failures.refused(
             "QUERY_FAILED",
-            "the server misreads the query, so use the service's records: the client's %s on the server"
-                .formatted(difference));
+            "the server misreads the query, so use the service's records: the client's %s on the server%s"
+                .formatted(difference.records(), difference.advice()));
   }
 
   /** That server's response, or a refusal if either side misreads what the other has sent. */
@@ -70,12 +70,12 @@ record QueryShapes(Shape queries, Shape answers) {
   }
 
   private @Nullable Failure checkAnswer(QueryShapes server, ByteString answer) {
-    String difference = Misreading.find(answer, server.answers, answers);
+    Misreading.Difference difference = Misreading.find(answer, server.answers, answers);
     return difference == null
         ? null
         : Failures.refused(
             "RESULT_UNREADABLE",
-            "the answer would be misread, so use the service's records: the server's %s on the client"
-                .formatted(difference));
+            "the answer would be misread, so use the service's records: the server's %s on the client%s"
+                .formatted(difference.records(), difference.advice()));
   }
 }

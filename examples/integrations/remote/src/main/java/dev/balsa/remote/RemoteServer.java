@@ -124,6 +124,7 @@ public final class RemoteServer implements AutoCloseable {
     private Authorizer authorizer = Authorizer.NO_ADMINS;
     private int maxMessageBytes = 4 << 20;
     private int maxConnections = 1024;
+    private int maxCallsPerConnection;
     private int maxRequests = 8192;
     private int maxWatches = 8192;
     private long maxWatchBytes = 64 << 20;
@@ -199,6 +200,17 @@ public final class RemoteServer implements AutoCloseable {
     /** Open connections; at least 1, by default 1,024. Further ones are closed at once. */
     public Builder maxConnections(int count) {
       maxConnections = Wire.inRange("maxConnections", count, Integer.MAX_VALUE);
+      return this;
+    }
+
+    /**
+     * The open gRPC calls of one connection; at least 1, by default more than the port accepts. The
+     * client's gRPC library queues further calls, so a limit such as 128 serves a burst of any
+     * size. During overload, queued calls then miss their deadlines instead of being refused. Unary
+     * watches count too, and all requests of a {@link RemoteClient} count as one call.
+     */
+    public Builder maxCallsPerConnection(int count) {
+      maxCallsPerConnection = Wire.inRange("maxCallsPerConnection", count, Integer.MAX_VALUE);
       return this;
     }
 
@@ -306,6 +318,7 @@ public final class RemoteServer implements AutoCloseable {
               authorizer,
               maxMessageBytes,
               maxConnections,
+              maxCallsPerConnection,
               maxRequests,
               maxWatches,
               maxWatchBytes,

@@ -9,6 +9,7 @@ import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Since;
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shaped;
+import dev.balsa.remote.proto.Request;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.net.URI;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 @SuppressWarnings("ArrayRecordComponent") // values are compared by their bytes
@@ -69,10 +71,12 @@ class MisreadingTest {
   }
 
   private static String find(Object value, Class<?> reader) {
-    return Misreading.find(
-        ByteString.copyFrom(encode(value)),
-        ((Shaped) Codec.of(value.getClass())).shape(),
-        ((Shaped) Codec.of(reader)).shape());
+    var difference =
+        Misreading.find(
+            ByteString.copyFrom(encode(value)),
+            ((Shaped) Codec.of(value.getClass())).shape(),
+            ((Shaped) Codec.of(reader)).shape());
+    return difference == null ? null : difference.records();
   }
 
   private static void assertReadCorrectly(Object value, Class<?> reader) throws IOException {
@@ -156,5 +160,27 @@ class MisreadingTest {
     assertThat(QueryShapes.of(malformed, ByteString.EMPTY)).isEqualTo(QueryShapes.UNKNOWN);
     var shape = ((Shaped) Codec.of(Size.class)).shape();
     assertThat(Misreading.find(malformed, shape, shape)).isNull();
+  }
+
+  record User(String name, String fullName) {}
+
+  record HalfRenamedUser(String login, String fullName) {}
+
+  record RenamedUser(String login, String name) {}
+
+  @Test
+  void aRenameThatReusesANameIsRefusedAndWorksInTwoSteps() throws IOException {
+    ByteString user = ByteString.copyFrom(Codec.of(User.class).encode(new User("zoe", "Zoe Lee")));
+    Function<Class<?>, QueryShapes> shapes =
+        type ->
+            QueryShapes.of(ByteString.copyFrom(Codec.of(type).describeRecords()), ByteString.EMPTY);
+    assertThat(
+            shapes
+                .apply(User.class)
+                .checkQuery(shapes.apply(RenamedUser.class), Request.newBuilder().setQuery(user))
+                .getDetail())
+        .contains("looks like a move", "choose a new name");
+    assertReadCorrectly(new User("zoe", "Zoe Lee"), HalfRenamedUser.class);
+    assertReadCorrectly(new HalfRenamedUser("zoe", "Zoe Lee"), RenamedUser.class);
   }
 }

@@ -15,10 +15,13 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -81,7 +84,8 @@ class UnaryOverloadTest extends RemoteFixture {
         call.get();
         served++;
       } catch (ExecutionException e) {
-        assertThat(e).hasMessageContaining("ABORTED: OVERLOADED");
+        assertThat(e)
+            .hasMessageContainingAll("ABORTED: OVERLOADED", "remote.max-calls-per-connection");
         assertThat(Status.trailersFromThrowable(e).get(OUTCOME)).isEqualTo("refused");
       }
     }
@@ -135,5 +139,26 @@ class UnaryOverloadTest extends RemoteFixture {
     assertThat(metric(host.server, "memory_bytes")).isGreaterThan(400 * 4096);
     channel.shutdownNow();
     await(() -> metric(host.server, "memory_bytes") == 0);
+  }
+
+  @Test
+  void aLimitOfCallsServesABurstThatThePortWouldRefuse() throws Exception {
+    start(server -> server.maxRequests(300).maxCallsPerConnection(128));
+    var calls = send(1000, add(1));
+    await(() -> metric(host.server, "requests_in_flight") == 128);
+    assertServedAndTheRestRefused(calls, 1000);
+  }
+
+  /** The first commands are slow, so the burst looks like 100 s of work. */
+  @Test
+  void aBurstWithALongDeadlineIsNotRefusedForItsLength() throws Exception {
+    start(server -> server);
+    host.machine.onApply = () -> LockSupport.parkNanos(mayApply.isDone() ? 0 : 100_000_000);
+    stub = stub.withDeadlineAfter(10, TimeUnit.MINUTES);
+    List<Future<?>> calls = new ArrayList<>(send(1000, add(1)));
+    await(() -> calls.stream().filter(Future::isDone).count() >= 25);
+    calls.addAll(send(100, add(1)));
+    awaitAcceptedOrRefused(calls);
+    assertServedAndTheRestRefused(calls, 1100);
   }
 }

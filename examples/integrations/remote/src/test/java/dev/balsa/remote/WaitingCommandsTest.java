@@ -145,4 +145,26 @@ class WaitingCommandsTest extends RemoteFixture {
     // An open session learns of the limit from the answers to its first window.
     assertThat(host.node.readIndex().get() - before).isLessThan(isSessionOpen ? 4200 : 3200);
   }
+
+  /** Commands that are known to be cheap all enter the log, and form no line. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 100})
+  void aSteadyCallerLeavesTheReserveWhileApplyIsBlocked(int earlierCommands) throws Exception {
+    var host = blockedHost(80);
+    var steady = DataGrpc.newFutureStub(channel(host.server));
+    mayApply.release(earlierCommands);
+    for (int i = 0; i < earlierCommands; i++) {
+      steady.call(add(1).build()).get();
+    }
+    for (int i = 0; i < 85; i++) {
+      var unused = steady.call(add(1).build());
+      Thread.sleep(20); // paces the load
+    }
+    await(() -> metric(host.server, "commands") == earlierCommands + 85);
+    var quiet = DataGrpc.newFutureStub(channel(host.server)).call(add(1).build());
+    await(() -> metric(host.server, "commands") == earlierCommands + 86);
+    assertThat(metric(host.server, "requests_in_flight")).isLessThan(80);
+    freeTheApplyThread();
+    assertThat(quiet.get().hasValue()).isTrue();
+  }
 }

@@ -176,6 +176,7 @@ record BalsaProperties(
    * @param allowAnyAdmin Whether every client may administer, which includes deleting shards.
    * @param maxMessageBytes Largest request or reply.
    * @param maxConnections Most client connections.
+   * @param maxCallsPerConnection Open gRPC calls of a connection, beyond which its client queues.
    * @param maxRequests Most requests in flight.
    * @param maxWatches Most watches that wait for a change.
    * @param maxWatchBytes Memory for those watches.
@@ -196,6 +197,7 @@ record BalsaProperties(
       @DefaultValue("false") boolean allowAnyAdmin,
       @DefaultValue("4MB") DataSize maxMessageBytes,
       @DefaultValue("1024") int maxConnections,
+      @Nullable Integer maxCallsPerConnection,
       @DefaultValue("8192") int maxRequests,
       @DefaultValue("8192") int maxWatches,
       @DefaultValue("64MB") DataSize maxWatchBytes,

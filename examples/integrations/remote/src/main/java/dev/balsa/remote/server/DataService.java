@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.raft.health.CallTrace;
 import dev.balsa.raft.health.Calls;
+import dev.balsa.raft.load.Overload;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
@@ -110,7 +111,7 @@ final class DataService extends DataGrpc.DataImplBase {
     call.adopt(exchange.chargedBytes, true);
     Response response = exchange.toResponse(System.nanoTime());
     if (response.hasFailure()) {
-      out.onError(Failures.toStatus(response.getFailure()));
+      out.onError(call.statusOf(response.getFailure()));
     } else {
       out.onNext(response);
       out.onCompleted();
@@ -198,7 +199,7 @@ final class DataService extends DataGrpc.DataImplBase {
     // Before the server's count, so that this request never looks like another connection's.
     from.requests.incrementAndGet();
     try {
-      admit(from, requestBytes);
+      admit(from, requestBytes, exchange.startNanos);
     } catch (RequestRefusedException e) {
       from.requests.decrementAndGet();
       exchange.failure = Failures.of(e);
@@ -265,9 +266,9 @@ final class DataService extends DataGrpc.DataImplBase {
     }
   }
 
-  private void admit(ServerConnection from, long bytes) {
+  private void admit(ServerConnection from, long bytes, long nowNanos) {
     MemoryBudget.Account account = from.account;
-    inFlight.enter(from.waitingCommands.get());
+    inFlight.enter(from.waitingRequests(nowNanos));
     if (bytes > 0 && !account.tryStart(bytes)) {
       inFlight.leave();
       throw new RequestRefusedException("OVERLOADED", account.shortage("the request", bytes));
@@ -322,9 +323,15 @@ final class DataService extends DataGrpc.DataImplBase {
       this.isRepeatable = TypedCalls.isRepeatable(request);
       this.hasJson = JsonRequests.hasJson(request);
       this.isListing = JsonRequests.isListing(request);
-      this.isPatient = request.getLongRetryTime();
+
       long stated = TimeUnit.MILLISECONDS.toNanos(request.getTimeoutMillis());
-      this.timeoutNanos = Math.min(call.timeoutNanos(), stated > 0 ? stated : NO_TIMEOUT);
+      long untilDeadline = call.timeoutNanos();
+      this.timeoutNanos = Math.min(untilDeadline, stated > 0 ? stated : NO_TIMEOUT);
+      // Only a unary call has a deadline. The Java client states its retry time itself.
+      this.isPatient =
+          request.getLongRetryTime()
+              || (untilDeadline != NO_TIMEOUT
+                  && Overload.isPatient(Duration.ofNanos(timeoutNanos)));
     }
 
     @Override
@@ -405,6 +412,7 @@ final class DataService extends DataGrpc.DataImplBase {
       }
       inFlight.leave();
       from.requests.decrementAndGet();
+      from.hasProgressed = true;
       done.accept(this);
     }
 

@@ -178,10 +178,13 @@ public final class GrpcServer {
   }
 
   /**
-   * More than the port accepts. At this limit a gRPC library queues further calls, where the port
-   * cannot refuse them, and then sends each one just before its deadline.
+   * By default more than the port accepts. At this limit a gRPC library queues further calls, where
+   * the port cannot refuse them, and then sends each one just before its deadline.
    */
   private static int maxStreams(ServerOptions options) {
+    if (options.maxCallsPerConnection() > 0) {
+      return options.maxCallsPerConnection();
+    }
     long accepted = (long) options.maxRequests() + options.maxWatches();
     return (int) Math.min(Integer.MAX_VALUE, accepted + ServerConnection.MAX_UNCHARGED_STREAMS);
   }

@@ -18,7 +18,7 @@ final class InFlight {
     this.maxRequests = maxRequests;
   }
 
-  /** The request's connection has so many commands waiting in a line. */
+  /** The request's connection has so many requests that wait. */
   void enter(int waiting) {
     // Counted before the check, so that a drain either waits for the request or refuses it.
     int free = maxRequests - requests.incrementAndGet();

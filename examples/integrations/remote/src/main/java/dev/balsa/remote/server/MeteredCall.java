@@ -232,15 +232,32 @@ final class MeteredCall<I, O> extends SimpleForwardingServerCall<I, O> {
     if (!isRefused) {
       isRefused = true;
       connection.meters.onFailure(failure);
-      if (DataGrpc.SERVICE_NAME.equals(getMethodDescriptor().getServiceName())) {
+      if (isData()) {
         connection.meters.onCallEnded(Calls.Kind.COMMAND, failure, 0);
       }
       onRefusal.accept(failure);
     }
   }
 
+  /**
+   * A plain gRPC client has no back pressure of its own, so a refusal for load says how to get it.
+   */
+  StatusRuntimeException statusOf(Failure failure) {
+    boolean needsAdvice = isUnary && isData() && failure.getReason().equals("OVERLOADED");
+    return Failures.toStatus(
+        needsAdvice
+            ? failure.toBuilder()
+                .setDetail(failure.getDetail() + ServerConnection.BURST_ADVICE)
+                .build()
+            : failure);
+  }
+
+  private boolean isData() {
+    return DataGrpc.SERVICE_NAME.equals(getMethodDescriptor().getServiceName());
+  }
+
   void closeWith(Failure failure) {
-    StatusRuntimeException error = Failures.toStatus(failure);
+    StatusRuntimeException error = statusOf(failure);
     close(error.getStatus(), Objects.requireNonNull(error.getTrailers()));
   }
 

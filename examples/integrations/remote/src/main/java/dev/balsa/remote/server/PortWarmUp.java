@@ -62,6 +62,7 @@ final class PortWarmUp {
           Authorizer.ALLOW_ALL,
           MAX_MESSAGE_BYTES,
           1,
+          0,
           3,
           3,
           1 << 20,

@@ -64,11 +64,17 @@ final class ServerConnection extends Http2FrameListenerDecorator implements Call
    */
   static final int MAX_UNCHARGED_STREAMS = 128;
 
+  static final String BURST_ADVICE =
+      "; for a burst, bound the client's open calls, or set remote.max-calls-per-connection=128";
+
+  /** Twice the work that the log normally holds, so a working member ends a request sooner. */
+  private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
   private static final Failure TOO_MANY_REFUSED =
       Failures.refused(
           "OVERLOADED",
-          "over %s refused calls of this connection are still open; back off"
-              .formatted(MAX_UNCHARGED_STREAMS));
+          "over %s refused calls of this connection are still open; back off%s"
+              .formatted(MAX_UNCHARGED_STREAMS, BURST_ADVICE));
 
   final MemoryBudget.Account account;
   final PortMeters meters;
@@ -98,6 +104,10 @@ final class ServerConnection extends Http2FrameListenerDecorator implements Call
   /** The client's address and port. Set with the caller. */
   String address = "";
 
+  /** Whether a request has ended since {@code progressNanos}. Set by any thread. */
+  volatile boolean hasProgressed;
+
+  private long progressNanos;
   private final MemoryBudget budget;
   private final GrpcHttp2ConnectionHandler grpc;
   private final Map<Integer, MeteredCall<?, ?>> calls = new HashMap<>();
@@ -188,6 +198,19 @@ final class ServerConnection extends Http2FrameListenerDecorator implements Call
 
   boolean hasManyCalls() {
     return calls.size() > MAX_UNCHARGED_STREAMS;
+  }
+
+  /**
+   * How many requests wait ahead of a new one. Normally those are the commands in a line. While no
+   * request ends, those in the log wait too, and must not take the places of other callers.
+   */
+  int waitingRequests(long nowNanos) {
+    int earlier = requests.get() - 1;
+    if (earlier == 0 || hasProgressed) {
+      hasProgressed = false;
+      progressNanos = nowNanos;
+    }
+    return nowNanos - progressNanos > STALL_NANOS ? earlier : waitingCommands.get();
   }
 
   /** False also if the member's loop hangs, because the client must then leave this host. */

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The settings of a server, as {@link RemoteServer.Builder} describes them.
  *
+ * @param maxCallsPerConnection 0 for the default
  * @param memoryBytes 0 for the default
  * @param sessionSharePercent 0 for the default
  * @param defaultShard 0 for none
@@ -31,6 +32,7 @@ public record ServerOptions(
     Authorizer authorizer,
     int maxMessageBytes,
     int maxConnections,
+    int maxCallsPerConnection,
     int maxRequests,
     int maxWatches,
     long maxWatchBytes,

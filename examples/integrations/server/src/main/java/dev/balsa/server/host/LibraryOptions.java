@@ -30,6 +30,7 @@ import static dev.balsa.server.settings.Setting.PEER_EVENT_LOOP_THREADS;
 import static dev.balsa.server.settings.Setting.PEER_MAX_FRAME_BYTES;
 import static dev.balsa.server.settings.Setting.PRESET;
 import static dev.balsa.server.settings.Setting.REMOTE_BIND_SESSIONS;
+import static dev.balsa.server.settings.Setting.REMOTE_MAX_CALLS_PER_CONNECTION;
 import static dev.balsa.server.settings.Setting.REMOTE_MAX_CONNECTIONS;
 import static dev.balsa.server.settings.Setting.REMOTE_MAX_MESSAGE_BYTES;
 import static dev.balsa.server.settings.Setting.REMOTE_MAX_REQUESTS;
@@ -126,6 +127,9 @@ public final class LibraryOptions {
   static RemoteServer.Builder remote(Settings settings, RemoteServer.Builder server) {
     if (settings.isOn(REMOTE_BIND_SESSIONS)) {
       server.bindSessions();
+    }
+    if (settings.has(REMOTE_MAX_CALLS_PER_CONNECTION)) {
+      server.maxCallsPerConnection(settings.count(REMOTE_MAX_CALLS_PER_CONNECTION));
     }
     if (settings.has(REMOTE_MEMORY_BYTES)) {
       server.memoryBytes(settings.number(REMOTE_MEMORY_BYTES));

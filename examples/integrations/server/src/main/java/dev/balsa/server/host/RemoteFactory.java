@@ -7,6 +7,7 @@ import static dev.balsa.server.settings.Setting.REMOTE_ALLOW_ANY_ADMIN;
 import static dev.balsa.server.settings.Setting.REMOTE_BIND;
 import static dev.balsa.server.settings.Setting.REMOTE_BIND_SESSIONS;
 import static dev.balsa.server.settings.Setting.REMOTE_DEFAULT_SHARD;
+import static dev.balsa.server.settings.Setting.REMOTE_MAX_CALLS_PER_CONNECTION;
 import static dev.balsa.server.settings.Setting.REMOTE_MAX_CONNECTIONS;
 import static dev.balsa.server.settings.Setting.REMOTE_MAX_MESSAGE_BYTES;
 import static dev.balsa.server.settings.Setting.REMOTE_MAX_REQUESTS;
@@ -102,6 +103,9 @@ public final class RemoteFactory {
     checkLimit(REMOTE_MAX_REQUESTS, Integer.MAX_VALUE);
     checkLimit(REMOTE_MAX_WATCHES, Integer.MAX_VALUE);
     checkLimit(REMOTE_MAX_WATCH_BYTES, Long.MAX_VALUE);
+    if (settings.has(REMOTE_MAX_CALLS_PER_CONNECTION)) {
+      checkLimit(REMOTE_MAX_CALLS_PER_CONNECTION, Integer.MAX_VALUE);
+    }
     if (settings.has(REMOTE_SESSION_SHARE_PERCENT)) {
       checkLimit(REMOTE_SESSION_SHARE_PERCENT, 100);
     }

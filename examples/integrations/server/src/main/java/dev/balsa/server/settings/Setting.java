@@ -83,6 +83,11 @@ public enum Setting {
   REMOTE_MAX_MESSAGE_BYTES(
       "remote.max-message-bytes", Syntax.SIZE, "4MB", "Largest request or reply"),
   REMOTE_MAX_CONNECTIONS("remote.max-connections", Syntax.INT, "1024", "Most client connections"),
+  REMOTE_MAX_CALLS_PER_CONNECTION(
+      "remote.max-calls-per-connection",
+      Syntax.INT,
+      "",
+      "Open gRPC calls of a connection, beyond which its client queues"),
   REMOTE_MAX_REQUESTS("remote.max-requests", Syntax.INT, "8192", "Most requests in flight"),
   REMOTE_MAX_WATCHES(
       "remote.max-watches", Syntax.INT, "8192", "Most watches that wait for a change"),
