@@ -2,7 +2,6 @@
 package dev.balsa.examples.counter;
 
 import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,6 +10,7 @@ import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.backup.RestoreOptions;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RaftNodeBuilder;
 import dev.balsa.raft.service.Applied;
@@ -35,11 +35,14 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
+import java.util.function.LongFunction;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A restored or copied group opens the database that it has installed, and no other group's. */
 @Timeout(300)
@@ -51,13 +54,13 @@ class InheritedOwnerTest {
   private ManualShards cluster;
   private final Map<Long, Shards<Long, Long, Sum>> hosts = new TreeMap<>();
 
-  /** The byte behind the owner looks like a further digit of its group. */
-  record Database(String owner, byte digit, long index, long sum, Map<String, byte[]> rows) {}
+  record Database(String owner, long index, long sum, Map<String, byte[]> rows) {}
 
-  /** Checks and replaces its owner only when it opens, so a checkpoint passes the old one on. */
+  /** Replaces its owner only when it opens, so a checkpoint passes the old one on. */
   private static final class Sum extends TypedDurableStateMachine<Long, Long> {
     private static final Codec<Database> CODEC = Codec.of(Database.class);
 
+    private MachineContext context;
     private Path file;
     private String owner = "";
     private long storedIndex;
@@ -70,6 +73,7 @@ class InheritedOwnerTest {
 
     @Override
     protected long openDatabase(MachineContext context) throws IOException {
+      this.context = context;
       file = context.directory().resolve(FILE);
       if (Files.exists(file)) {
         load(file);
@@ -89,7 +93,7 @@ class InheritedOwnerTest {
     }
 
     private void save(Path to) throws IOException {
-      Files.write(to, CODEC.encode(new Database(owner, (byte) '2', storedIndex, sum, rows)));
+      Files.write(to, CODEC.encode(new Database(owner, storedIndex, sum, rows)));
     }
 
     @Override
@@ -107,6 +111,7 @@ class InheritedOwnerTest {
     @Override
     protected void installDatabase(Path checkpoint, long index) throws IOException {
       load(checkpoint.resolve(FILE));
+      context.checkOwner(owner);
       commit(index);
     }
 
@@ -203,23 +208,6 @@ class InheritedOwnerTest {
     }
   }
 
-  @Test
-  void aCopyWhoseIdBeginsWithItsSources() throws IOException {
-    try (ManualShards shards = new ManualShards(root)) {
-      cluster = shards;
-      LongStream.rangeClosed(1, 3).forEach(this::startHost);
-      var first = hosts.get(1L);
-      cluster.await(first.create(1, Set.of(1L)));
-      cluster.await(first.create(9, Set.of(1L)));
-      cluster.await(first.client(1).execute(5L));
-
-      cluster.await(first.createFrom(12, Set.of(1L, 2L), backUp(1), 1));
-      assertThat(Files.readString(databaseOf(1, 12), ISO_8859_1)).contains("group 12");
-      assertOpensOnlyItsOwn(2, 12);
-      assertOpensOnlyItsOwn(1, 12);
-    }
-  }
-
   private RaftNodeBuilder<Applied<Long>> member(String name, String address) {
     return RaftNode.<Applied<Long>>builder()
         .self(1)
@@ -261,6 +249,50 @@ class InheritedOwnerTest {
     Files.write(file, own);
     try (var recovered = member("new", address).start()) {
       assertThat(add(recovered, 1)).isEqualTo(7);
+    }
+  }
+
+  /** The first attempt loses its database, as when a crash interrupts its repeat on that host. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anAbandonedAttemptDoesNotBlockARepeatOnAnotherHost(boolean isRestore) throws IOException {
+    try (ManualShards shards = new ManualShards(root)) {
+      cluster = shards;
+      LongStream.rangeClosed(1, 3).forEach(this::startHost);
+      Set<Long> all = Set.of(1L, 2L, 3L);
+      long shard = isRestore ? 1 : 2;
+      cluster.await(hosts.get(1L).create(1, all));
+      cluster.await(hosts.get(1L).client(1).execute(5L));
+      Backup backup = backUp(1);
+      LongFunction<CompletableFuture<?>> attempt =
+          host ->
+              isRestore
+                  ? hosts
+                      .get(host)
+                      .restore(1, backup, Set.of(), RestoreOptions.DEFAULTS.replacing())
+                  : hosts.get(host).createFrom(2, all, backup, 1);
+      var unused = attempt.apply(2);
+      RaftHost second = hosts.get(2L).catalog().host();
+      cluster.runUntil(
+          () ->
+              second
+                  .find(shard)
+                  .filter(node -> node.status().membership().members().size() == 1)
+                  .isPresent());
+      cluster.stop(2);
+      Files.move(root.resolve("host-2/group-" + shard), root.resolve("lost"));
+      startHost(2);
+      cluster.runUntil(() -> hosts.get(2L).localProblems().containsKey(shard));
+
+      cluster.await(attempt.apply(1));
+      if (isRestore) {
+        cluster.run(Duration.ofSeconds(30));
+        assertThat(cluster.await(hosts.get(1L).unexpectedReplicas())).hasSize(1);
+        cluster.await(hosts.get(1L).discardReplica(shard, 2));
+      }
+      cluster.run(Duration.ofSeconds(30));
+      assertThat(cluster.await(hosts.get(2L).<Long>read(shard, machine -> machine.sum)))
+          .isEqualTo(5);
     }
   }
 }

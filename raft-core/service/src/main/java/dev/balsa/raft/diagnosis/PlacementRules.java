@@ -27,7 +27,7 @@ import org.jspecify.annotations.NullMarked;
 /** Finds where one group runs on other hosts than it should. */
 @NullMarked
 record PlacementRules(ServiceRules service, GroupView group) {
-  private static final int WANTED_VOTERS = 3;
+  static final int WANTED_VOTERS = 3;
 
   /** The hosts that run the group, although its leader does not count them as members. */
   void findStrangers() {

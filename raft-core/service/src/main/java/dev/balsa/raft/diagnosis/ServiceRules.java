@@ -218,6 +218,10 @@ final class ServiceRules {
     } else if (!down.isEmpty()) {
       List<Step> retire = new ArrayList<>();
       all.forEach(group -> retire.addAll(new PlacementRules(this, group).stepsToLeave(down)));
+      if (isSharded() && (!retire.isEmpty() || leavesTooFewHosts(all.get(0), down))) {
+        // First, because a group that has shrunk is healthy, and does not grow again by itself.
+        retire.add(0, new Step(Action.ADD_SHARD_HOSTS, List.of(), List.copyOf(down), 0, ""));
+      }
       for (long host : down) {
         if (shards.values().stream().anyMatch(shard -> shard.isOn(host))) {
           retire.add(new Step(Action.DRAIN, List.of(), List.of(host), 0, ""));
@@ -231,6 +235,13 @@ final class ServiceRules {
       }
       add(ProblemKind.HOST_DOWN, down, "", Action.START_HOSTS, retire);
     }
+  }
+
+  /** Whether the catalog would lose a voter, or a recovered group could not grow again. */
+  private boolean leavesTooFewHosts(GroupView catalogGroup, Set<Long> down) {
+    long left =
+        hosts.stream().filter(id -> !down.contains(id) && !catalog.draining().contains(id)).count();
+    return left < Math.max(catalogGroup.voters.size(), PlacementRules.WANTED_VOTERS);
   }
 
   private void findUnreachableHosts(List<GroupView> all) {

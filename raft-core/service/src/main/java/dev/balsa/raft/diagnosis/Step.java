@@ -38,6 +38,8 @@ public record Step(Action action, List<Long> groups, List<Long> hosts, long numb
     START_EMPTY("if only the disks are lost, start %s empty with join, and skip the rest"),
     ADD_NEW_HOSTS(
         "unless you have replaced %s, first start new hosts with join, and run 'balsa-admin add ID PEER_ADDRESS --client-address REMOTE_ADDRESS --promote' for each"),
+    ADD_SHARD_HOSTS(
+        "unless you have replaced %s, first start new hosts with join, run 'balsa-admin add ID PEER_ADDRESS' for each, and look again; without them, the next steps leave fewer replicas"),
     REINSTATE_LOGS(
         "stop all hosts, run 'wal reinstate DIR' on %s, start the others only empty, and restart the clients"),
     SEND_LESS("send less, or make the commands and queries cheaper; a restart does not help"),

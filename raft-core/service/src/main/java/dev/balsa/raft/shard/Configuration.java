@@ -59,6 +59,15 @@ record Configuration(Founding founding, EntryId id, List<Long> members) {
     return founding.supersedes(other.founding);
   }
 
+  /** Whether this is still the sole voter that a copy or restore began with, and another serves. */
+  boolean wasAbandonedFor(Configuration serving) {
+    return Founding.generationOf(founding.index()) > 0
+        && id.index() == founding.index()
+        && members.size() == 1
+        && serving.supersedes(this)
+        && !serving.isAnnounced();
+  }
+
   boolean isNewerThan(Configuration other) {
     return !isUnrelatedTo(other) && id.index() > other.id.index();
   }

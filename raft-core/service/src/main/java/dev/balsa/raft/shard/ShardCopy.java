@@ -163,8 +163,7 @@ final class ShardCopy {
     if (catalog.known(id).phase() == Phase.DELETED
         || !recorded().founding().equals(founding)
         || !catalog.destination(id).equals(hosts)) {
-      throw new OutcomeUnknownException(
-          "another operation on shard " + id + " has overtaken this copy; check the shard");
+      throw ShardRestore.overtaken(id, "copy");
     }
   }
 

@@ -333,9 +333,17 @@ record ShardRestore(
   private void requireCurrent(long id, Founding founding) {
     if (cluster.catalog().known(id).phase() == ShardInfo.Phase.DELETED
         || !cluster.catalog().inventory(id).configuration().founding().equals(founding)) {
-      throw new OutcomeUnknownException(
-          "another operation on shard " + id + " has overtaken this restore; check the shard");
+      throw overtaken(id, "restore");
     }
+  }
+
+  /** Not retryable: a repeat would overtake the other call in turn, and neither would finish. */
+  static OutcomeUnknownException overtaken(long id, String call) {
+    return new OutcomeUnknownException(
+        "another operation on shard %s has overtaken this %s; wait for that one, and check the shard"
+            .formatted(id, call),
+        "OUTCOME_UNKNOWN",
+        /* isRetryable= */ false);
   }
 
   private void awaitServing(Dispatcher.Task<ShardInfo> task, long id, Founding founding) {

@@ -264,7 +264,8 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
    * <p>Call this on one of {@code hosts}, which must all be reachable. Completes when they all
    * vote, at the catalog's feature level, which must be 3 or more. Send no command before that. An
    * interrupted copy can leave the shard {@code LOST}, and a repeat finishes it. A shard that has
-   * served is never replaced.
+   * served is never replaced. If two calls overlap, the earlier one may fail, and is then not
+   * retryable.
    *
    * <p>Fails with {@code INVALID} if the id is that of a shard that is no copy, or if the backup
    * lacks the source, is too new or is of another service; and with {@code DELETED} for the id of a

@@ -3,6 +3,7 @@ package dev.balsa.raft.shard;
 
 import static dev.balsa.raft.shard.Hosts.SHARD;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupWriter;
@@ -15,6 +16,7 @@ import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.OutcomeUnknownException;
+import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.TestCluster;
 import dev.balsa.raft.service.Applied;
@@ -460,5 +462,37 @@ class ShardCopyTest {
         .hasMessageContaining("shard 8 was copied or restored during the backup");
     assertThat(backUpWhile(() -> {}, Set.of())).isNull();
     assertThat(backUpWhile(() -> {}, Set.of(COPY))).isNull();
+  }
+
+  @Test
+  void anOvertakenCopyFailsForGoodAndTheOtherFinishes() throws IOException {
+    Backup backup = begin();
+    var first = copy(4, backup);
+    hosts.runUntil(this::isAnnounced);
+    var second = copy(4, backup);
+    assertThat(hosts.await(second)).isTrue();
+    assertThat(RaftException.from(catchThrowable(() -> hosts.await(first))))
+        .hasMessageContaining("overtaken")
+        .matches(failure -> !failure.isRetryable());
+    assertTotal(5);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false", "true"})
+  void aBackupRightAfterACopyOrRestoreStatesTheLevelOfItsState(boolean isRestore)
+      throws IOException {
+    Backup backup = begin();
+    long shard = isRestore ? SHARD : COPY;
+    hosts.await(hosts.on(1).delete(SHARD));
+    hosts.run(5_000);
+    var unused = isRestore ? hosts.on(2).restore(SHARD, backup, Set.of()) : copy(2, backup);
+    hosts.runUntil(
+        () ->
+            hosts.running.get(2L).find(shard).filter(node -> node.servingTerm() != 0).isPresent());
+    assertThat(status(2, shard).membership().featureLevel()).isEqualTo(3);
+    try (GroupImage image =
+        hosts.await(hosts.running.get(2L).find(shard).orElseThrow().capture())) {
+      assertThat(image.part().featureLevel()).isEqualTo(RaftHost.supportedFeatureLevel());
+    }
   }
 }

@@ -103,6 +103,11 @@ public record RepairOracle(World<?> world) {
         && isReplaceableBy(lastConfigurationOf(member), member.id());
   }
 
+  /** A repaired member that was removed and added again abstains until it receives that entry. */
+  boolean knowsItsBinding(SimulatedMember<?> member) {
+    return !member.observed().isLater() || lastConfigurationOf(member).contains(member.id());
+  }
+
   private static boolean isReplaceableBy(Membership membership, long id) {
     Member named = membership.member(id);
     return MEMBER_REPLACEMENT.isOn(membership.featureLevel())

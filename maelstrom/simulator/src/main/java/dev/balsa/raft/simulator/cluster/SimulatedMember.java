@@ -156,7 +156,7 @@ public final class SimulatedMember<R> extends Machine {
   @Override
   protected void onStartFailed(Exception cause) {
     if (cause instanceof PeerRefusalException
-        || database().isCorrupt()
+        || database().needsOperator()
         || hosted().hasFailed(Observed.GROUP)) {
       onStopped(cause);
     } else if (cause instanceof RuntimeException bug) {
@@ -295,8 +295,8 @@ public final class SimulatedMember<R> extends Machine {
       return;
     }
     world.trace().note("stopped", id(), cause.getMessage());
-    if (database().isCorrupt()) {
-      world.marks().on(Excuse.DATABASE_DELETED);
+    if (database().needsOperator()) {
+      world.marks().on(Excuse.CORRUPTION_NOT_REPORTED);
       deletesDatabase = true;
     } else if (!disk().hasFailed() && !excusesStop(Observed.GROUP)) {
       requireDamage("stopped", cause);

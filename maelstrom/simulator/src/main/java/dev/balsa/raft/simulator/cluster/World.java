@@ -239,7 +239,9 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
     if (repairs() && !oracle.isReplaceable(member(member))) {
       return false;
     }
-    return !setup.mustRecover || operator.canGoOn(id -> id != member && isSound(id));
+    return !setup.mustRecover
+        || operator.canGoOn(
+            id -> id != member && isSound(id) && oracle.knowsItsBinding(member(id)));
   }
 
   /**

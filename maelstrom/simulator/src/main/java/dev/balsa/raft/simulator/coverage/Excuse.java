@@ -18,7 +18,8 @@ public enum Excuse {
   GROUP_DELETED("the simulator deleted a further group that had lost replicas"),
   COPY_DISCARDED("the simulator discarded a replica that was kept for lack of proof"),
   DISCARD_REQUESTED("a replica of an old founding was deleted on request, without proof"),
-  DATABASE_DELETED("the simulator deleted a corrupt database that did not open"),
+  CORRUPTION_NOT_REPORTED(
+      "the simulator deleted a database whose machine did not report it as corrupt"),
   REPLICA_RESTARTED("the simulator restarted a host whose replica failed on a lost database"),
   HISTORY_REWRITTEN("a restore or a forced recovery dropped committed entries"),
   RESTORED_HOST_RESTARTED(

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.service;
 
+import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.time.SeededRandom;
+import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.wal.sim.CrashMode;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -53,6 +55,7 @@ public final class DatabaseFiles {
   private boolean wasOpened;
   private boolean isBehind;
   private boolean isCorrupt;
+  private boolean isUnrepairable = true;
   private String lastCrash = "its first start";
 
   public DatabaseFiles(SeededRandom chance) {
@@ -91,6 +94,16 @@ public final class DatabaseFiles {
   /** Whether it was overwritten, and has not been opened or replaced since. */
   public boolean isCorrupt() {
     return isCorrupt;
+  }
+
+  /** The machine has refused to open the files. */
+  public void onOpenFailed(Exception failure) {
+    isUnrepairable = Verdict.causes(failure).noneMatch(CorruptDataException.class::isInstance);
+  }
+
+  /** Whether it is corrupt, and the machine's exception does not let the host repair it. */
+  public boolean needsOperator() {
+    return isCorrupt && isUnrepairable;
   }
 
   /** Whether the database was replaced, and may still need the state of another member. */

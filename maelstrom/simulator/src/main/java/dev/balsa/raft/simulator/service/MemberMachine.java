@@ -173,6 +173,7 @@ public final class MemberMachine<R> extends MachineObserver<R> {
   @Override
   protected void onOpenFailed(Path data, Exception failure) {
     files.onOpening(data);
+    files.onOpenFailed(failure);
     // An overwritten database is right to throw.
     if (!files.isCorrupt()) {
       onThrown("open", failure);

@@ -50,6 +50,10 @@ final class Advice {
   /** The groups for which a step was taken whose advice named a loss of writes. */
   final Set<Long> givenUp = new TreeSet<>();
 
+  /** Whether the operator can get new hosts. */
+  boolean hasSpareHosts = true;
+
+  private final Set<Long> replaced = new TreeSet<>();
   private final Deployment<?> world;
   private final DrillOperator operator;
   private final Backups backups;
@@ -117,6 +121,9 @@ final class Advice {
           givenUp.addAll(step.groups());
         }
         take(step, attempt == 1);
+        if (step.action() == Action.ADD_SHARD_HOSTS) {
+          break; // It says to look again.
+        }
       }
     }
     calm.run();
@@ -137,6 +144,7 @@ final class Advice {
           step.hosts().stream()
               .anyMatch(id -> startable.contains(id) || !world.member(id).hasStopped());
       case CHOOSE_HISTORY -> false;
+      case ADD_SHARD_HOSTS -> hasSpareHosts && !replaced.containsAll(step.hosts());
       case MOUNT_DATA, FIND_WRONG_DATA -> step.hosts().stream().anyMatch(remounts::containsKey);
       case DEPLOY_FIX -> effects.containsKey(Action.DEPLOY_FIX);
       case RESTORE_SHARD -> backups.exists();
@@ -202,6 +210,8 @@ final class Advice {
       case ADD ->
           operator.count(
               ShardEvent.ADD_HOST, host, shards -> shards.addHost(host, Cluster.addressOf(host)));
+      case ADD_SHARD_HOSTS ->
+          hosts.stream().filter(each -> replaced.add(each.id())).forEach(this::addSuccessor);
       case SET_SESSION_LIMITS, RAISE_MAX_SESSIONS ->
           operator.call(
               step.text(), shards -> shards.client(group).changeLimits(SessionLimits.DEFAULT));
@@ -209,6 +219,11 @@ final class Advice {
           operator.call(step.text(), shards -> shards.raiseVersion((int) step.number()));
       default -> operator.require(Property.RECOVERABILITY, false, "no drill needs: " + step);
     }
+  }
+
+  private void addSuccessor(Server<?> lost) {
+    long id = world.startSuccessorOf(lost.id());
+    operator.insist(ShardEvent.ADD_HOST, id, shards -> shards.addHost(id, Cluster.addressOf(id)));
   }
 
   private void onReplica(Step step, Function<RaftNode<?>, CompletableFuture<?>> call) {

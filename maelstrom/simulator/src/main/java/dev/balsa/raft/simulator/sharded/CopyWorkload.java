@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator.sharded;
 
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.shard.ShardException;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.simulator.check.Property;
@@ -40,6 +41,7 @@ final class CopyWorkload {
   private long copy;
   private int level;
   private boolean isRepeated;
+  private boolean hasYielded;
   private boolean isDone;
 
   CopyWorkload(Deployment<?> world, SeededRandom random) {
@@ -127,6 +129,11 @@ final class CopyWorkload {
           } else if (failure.get() instanceof ShardException refusal
               && String.valueOf(refusal.getMessage()).startsWith("copied nothing")) {
             finish(backup); // A rebalance has moved it.
+          } else if (isRepeated
+              && !hasYielded
+              && failure.get() instanceof OutcomeUnknownException unknown
+              && !unknown.isRetryable()) {
+            hasYielded = true; // The other caller goes on.
           } else {
             after(RETRY_MILLIS, () -> attemptUnlessDone(backup));
           }

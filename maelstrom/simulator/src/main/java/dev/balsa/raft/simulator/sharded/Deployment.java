@@ -233,6 +233,15 @@ public final class Deployment<R> extends Cluster<Server<R>> {
     }
   }
 
+  /** Starts a new, empty host in the zone of a lost one, and returns its id. */
+  long startSuccessorOf(long lost) {
+    Server<R> server = new Server<>(this, allMachines().size() + 1, members().get(0).release);
+    zones.onSuccessor(lost, server.id());
+    attach(server);
+    server.start();
+    return server.id();
+  }
+
   DatabaseVolume newDatabaseVolume() {
     return new DatabaseVolume(directory.path().resolve("databases-" + ++databaseVolumes));
   }

@@ -101,6 +101,11 @@ final class PlacementChecker {
                     && copy.host() == host
                     && !copy.founding().equals(of(shard).founding()));
     discarded.removeIf(copy -> copy.shard() == shard && copy.host() == host);
+    // A learner that a copy has never bound has acknowledged nothing to it.
+    isOfOtherFounding |=
+        of(shard).founding().isCopy()
+            && of(shard).contains(host)
+            && of(shard).member(host).memberId().incarnation() == 0;
     boolean isNeeded = isOfOtherFounding ? of(shard).isVoter(host) : of(shard).contains(host);
     if (!doomed.contains(shard) && isNeeded) {
       violated(

@@ -94,7 +94,12 @@ public final class ProblemDrills {
     some.forEach(Server::retire);
   }
 
+  /** A shard may be on all hosts, so that only a new host can take the stopped one's replica. */
   public void stopHost() {
+    if (random.oneIn(2)) {
+      operator.createAndUse(operator.anyHosts(Deployment.HOSTS));
+      advice.hasSpareHosts = !random.oneIn(4);
+    }
     stop(List.of(victim));
     advice.expect(ProblemKind.HOST_DOWN);
   }

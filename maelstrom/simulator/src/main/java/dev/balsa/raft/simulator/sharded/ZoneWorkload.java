@@ -55,6 +55,13 @@ final class ZoneWorkload {
     Stream.of(ShardEvent.values()).filter(ShardEvent::needsZones).forEach(world::expect);
   }
 
+  void onSuccessor(long lost, long successor) {
+    String zone = zones.get(lost);
+    if (zone != null) {
+      zones.put(successor, zone);
+    }
+  }
+
   void configure(long host, NodeOptions.Builder options) {
     options.zone(zones.getOrDefault(host, "")).leaderZones(leaderZones);
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.tool;
 
+import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.DurableStateMachine;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -65,7 +66,7 @@ final class FileStore {
     while (batches.length - at >= Integer.BYTES) {
       int length = ByteBuffer.wrap(batches).getInt(at);
       if (length < 0) {
-        throw new IOException(directory + " is corrupt: a batch has the length " + length);
+        throw new CorruptDataException("a batch of the store has the length " + length, null);
       }
       if (length > batches.length - at - Integer.BYTES) {
         break;
@@ -152,10 +153,12 @@ final class FileStore {
     };
   }
 
-  /** Replaces the files by a checkpoint's, and returns the store that takes this one's place. */
-  FileStore install(Path checkpoint) throws IOException {
-    deleteSegments();
-    Files.delete(directory.resolve(LOG));
+  /** Replaces the files, which may be corrupt, by a checkpoint's, and opens them. */
+  static FileStore install(Path directory, Path checkpoint) throws IOException {
+    for (Path segment : segmentsIn(directory)) {
+      Files.delete(segment);
+    }
+    Files.deleteIfExists(directory.resolve(LOG));
     for (Path segment : segmentsIn(checkpoint)) {
       Files.copy(segment, directory.resolve(segment.getFileName()));
     }

@@ -29,6 +29,7 @@ abstract class StoredMachine<C> extends TypedDurableStateMachine<C, Long> implem
   final TreeMap<String, byte[]> pending = new TreeMap<>();
 
   Runnable afterCommand = () -> {};
+  private @Nullable Path home;
   private @Nullable FileStore store;
 
   StoredMachine(Codec<C> commands) {
@@ -99,7 +100,8 @@ abstract class StoredMachine<C> extends TypedDurableStateMachine<C, Long> implem
 
   @Override
   protected long openDatabase(MachineContext context) throws IOException {
-    store = new FileStore(context.directory());
+    home = context.directory();
+    store = new FileStore(home);
     return storedIndex();
   }
 
@@ -123,7 +125,7 @@ abstract class StoredMachine<C> extends TypedDurableStateMachine<C, Long> implem
   @Override
   protected void installDatabase(Path directory, long index) throws IOException {
     pending.clear();
-    store = store().install(directory);
+    store = FileStore.install(Objects.requireNonNull(home), directory);
     commit(index);
   }
 

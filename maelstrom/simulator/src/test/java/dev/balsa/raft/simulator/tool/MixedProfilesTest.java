@@ -90,7 +90,7 @@ class MixedProfilesTest {
   }
 
   @Test
-  void anOverwrittenDatabaseIsDeletedAndRebuiltWithAndWithoutShards() {
+  void anOverwrittenDatabaseIsRepairedWithAndWithoutShards() {
     Faults faults =
         Faults.exactly(
                 "corrupt-database 1500000000 1 01",
@@ -106,7 +106,7 @@ class MixedProfilesTest {
                 .faults(faults)
                 .run(1))) {
       assertThat(result.violation()).isNull();
-      assertThat(result.marks()).contains(Excuse.DATABASE_DELETED.toString());
+      assertThat(result.marks()).doesNotContain(Excuse.CORRUPTION_NOT_REPORTED.toString());
     }
   }
 

@@ -79,7 +79,8 @@ public final class Rewind {
         base.clusterId(),
         index,
         now,
-        changed.map(Membership::featureLevel).orElse(base.featureLevel()),
+        // A restored shard's first configurations have a lower level than its state.
+        Math.max(base.featureLevel(), changed.map(Membership::featureLevel).orElse(0)),
         machine.machineControl().orElseThrow().version(),
         changed.map(Membership::leaseReads).orElse(base.leaseReads()),
         machine instanceof DurableStateMachine<?>,

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.snapshot;
 
+import static dev.balsa.raft.model.GatedFeature.GROUP_RECOVERY;
+
 import dev.balsa.raft.backup.BackupPart;
 import dev.balsa.raft.backup.FileSink;
 import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.backup.replay.LogFingerprint;
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.SnapshotMetadata;
@@ -289,6 +292,11 @@ public final class GroupCaptures {
      * permanent, and the restored cluster could not repair a lost member.
      */
     private int levelOf(Membership members) {
+      if (members.featureLevel() == GROUP_RECOVERY.level()
+          && Founding.generationOf(members.founding().index()) > 0) {
+        // A restored or copied shard begins at this level, with a state of up to the host's level.
+        return Math.max(members.featureLevel(), context.levels.own());
+      }
       if (members.featureLevel() > 0 || LevelsInUse.isDecided(members)) {
         return members.featureLevel();
       }
