@@ -25,6 +25,10 @@ module dev.balsa.raft {
       dev.balsa.raft.simulator,
       dev.balsa.remote,
       dev.balsa.server;
+  exports dev.balsa.raft.query to
+      dev.balsa.jdbc,
+      dev.balsa.remote,
+      dev.balsa.rocksdb;
   exports dev.balsa.raft.placement to
       dev.balsa.raft.simulator;
   exports dev.balsa.raft.health to

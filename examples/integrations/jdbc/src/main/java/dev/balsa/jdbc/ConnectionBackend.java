@@ -219,12 +219,12 @@ final class ConnectionBackend implements Backend {
     }
   }
 
-  private static Result run(PreparedStatement statement, boolean isWrite, int maxRows)
+  private Result run(PreparedStatement statement, boolean isWrite, int maxRows)
       throws SQLException {
     if (!statement.execute()) {
       return new Result(null, statement.getUpdateCount(), Rows.NONE);
     }
-    Rows rows = Rows.read(statement.getResultSet(), maxRows);
+    Rows rows = Rows.read(statement.getResultSet(), maxRows, statements.get().guard());
     return new Result(rows, isWrite ? rows.size() : -1, Rows.NONE);
   }
 
@@ -243,7 +243,7 @@ final class ConnectionBackend implements Backend {
     @Override
     public Result run(PreparedStatement statement) throws SQLException {
       Result result = plain.run(statement);
-      Rows generated = Rows.read(statement.getGeneratedKeys(), Integer.MAX_VALUE);
+      Rows generated = Rows.read(statement.getGeneratedKeys(), Integer.MAX_VALUE, null);
       return new Result(result.rows(), result.count(), generated);
     }
   }

@@ -178,4 +178,9 @@ final class Journal {
     writesAtMark = 0;
     bytesAtMark = 0;
   }
+
+  /** Whether the transaction has neither writes nor a savepoint. */
+  boolean isClear() {
+    return bytes == 0 && saved < 0;
+  }
 }

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.jdbc.connection.RowList;
+import dev.balsa.raft.query.QueryGuard;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -74,7 +75,7 @@ final class Sql implements AutoCloseable {
 
   <T> List<T> query(String text, RowMapper<T> mapper, @Nullable Object... values)
       throws SQLException {
-    return run(text, values, rows(Integer.MAX_VALUE, mapper, UnaryOperator.identity()));
+    return run(text, values, rows(Integer.MAX_VALUE, mapper, UnaryOperator.identity(), null));
   }
 
   /** The first column of all rows. */
@@ -84,19 +85,17 @@ final class Sql implements AutoCloseable {
 
   /** Maps the first rows, of which the mapper gets {@code view}. */
   static <T> Execution<List<T>> rows(
-      int limit, RowMapper<T> mapper, UnaryOperator<ResultSet> view) {
+      int limit, RowMapper<T> mapper, UnaryOperator<ResultSet> view, @Nullable QueryGuard guard) {
     return statement -> {
-      List<T> values = new ArrayList<>();
       try (ResultSet row = statement.executeQuery()) {
         ResultSet shown = view.apply(row);
-        while (values.size() < limit && row.next()) {
-          values.add(
-              Objects.requireNonNull(
-                  mapper.map(shown),
-                  "a row mapper returned null; filter with IS NOT NULL, or return an Optional"));
-        }
+        RowList.CurrentRow<T> mapped =
+            () ->
+                Objects.requireNonNull(
+                    mapper.map(shown),
+                    "a row mapper returned null; filter with IS NOT NULL, or return an Optional");
+        return Collections.unmodifiableList(RowList.read(row, limit, guard, mapped));
       }
-      return Collections.unmodifiableList(values);
     };
   }
 
@@ -150,6 +149,13 @@ final class Sql implements AutoCloseable {
       oldest.next().close();
       oldest.remove();
     }
+  }
+
+  void closeCachedStatements() throws SQLException {
+    for (PreparedStatement statement : idle.values()) {
+      statement.close();
+    }
+    idle.clear();
   }
 
   private static void bind(PreparedStatement statement, String text, @Nullable Object[] values)

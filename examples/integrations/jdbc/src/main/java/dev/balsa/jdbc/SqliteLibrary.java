@@ -3,11 +3,15 @@ package dev.balsa.jdbc;
 
 import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.TemporaryDirectory;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.DriverManager;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.sqlite.SQLiteJDBCLoader;
@@ -32,7 +36,7 @@ final class SqliteLibrary {
       load(temporary);
     }
     isLoaded = true;
-    if (Stream.of("SQLITE_TMPDIR", "TMPDIR").noneMatch(SqliteLibrary::namesWritableDirectory)) {
+    if (directoryOfEnvironment().isEmpty()) {
       setTemporaryDirectory(temporary.toAbsolutePath().toString());
     }
   }
@@ -71,15 +75,38 @@ final class SqliteLibrary {
       return;
     }
     try (Sql any = new Sql(DriverManager.getConnection("jdbc:sqlite::memory:"))) {
-      String current =
-          any.run(
-              "PRAGMA temp_store_directory",
-              new Object[0],
-              pragma -> pragma.execute() ? pragma.getResultSet().getString(1) : "");
-      if (current == null || current.isEmpty() || current.equals(ownSetting)) {
+      String current = configuredDirectory(any);
+      if (current.isEmpty() || current.equals(ownSetting)) {
         any.execute("PRAGMA temp_store_directory = '" + directory.replace("'", "''") + "'");
         ownSetting = directory;
       }
     }
+  }
+
+  private static String configuredDirectory(Sql any) throws SQLException {
+    return any.run(
+        "PRAGMA temp_store_directory",
+        new Object[0],
+        pragma -> {
+          if (!pragma.execute()) {
+            return "";
+          }
+          try (ResultSet row = pragma.getResultSet()) {
+            return Objects.requireNonNullElse(row.getString(1), "");
+          }
+        });
+  }
+
+  /** Where SQLite puts the files of a large sort. */
+  static File temporaryDirectory(Sql any) throws SQLException {
+    String configured = configuredDirectory(any);
+    return new File(configured.isEmpty() ? directoryOfEnvironment().orElse(".") : configured);
+  }
+
+  private static Optional<String> directoryOfEnvironment() {
+    return Stream.of("SQLITE_TMPDIR", "TMPDIR")
+        .filter(SqliteLibrary::namesWritableDirectory)
+        .findFirst()
+        .map(System::getenv);
   }
 }

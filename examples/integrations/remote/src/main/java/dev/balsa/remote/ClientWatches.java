@@ -5,7 +5,6 @@ import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.spi.ExponentialBackoff;
 import dev.balsa.remote.common.Failures;
 import dev.balsa.remote.proto.Failure;
-import dev.balsa.remote.proto.Request;
 import dev.balsa.remote.proto.Response;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -119,6 +118,7 @@ final class ClientWatches {
   private void onResponse(
       PendingCall call, Progress progress, Connection connection, Response response) {
     call.isSent = false;
+    call.wastedMillis += response.getWastedMillis();
     if (call.result.isDone()) {
       return;
     }
@@ -179,19 +179,16 @@ final class ClientWatches {
 
   /** Ends a call whose answer is no longer wanted, and frees its place at the server. */
   void cancel(PendingCall call) {
-    Progress progress = calls.get(call);
-    if (progress == null) {
-      return;
-    }
-    end(call, call.failed(Failures.refused("STOPPED", "the watch is cancelled")));
-    if (call.isSent && call.mayPark()) {
-      Request.Builder cancel = Request.newBuilder().setCancelWatch(call.request.getId());
-      Objects.requireNonNull(progress.connection).send(new PendingCall(cancel), response -> {});
+    if (calls.containsKey(call)) {
+      end(call, call.failed(Failures.refused("STOPPED", "the watch is cancelled")));
     }
   }
 
   private void end(PendingCall call, Response response) {
-    calls.remove(call);
+    Progress progress = calls.remove(call);
+    if (progress != null && call.isSent) {
+      Objects.requireNonNull(progress.connection).cancel(call);
+    }
     unparked.remove(call);
     call.result.complete(response);
   }
@@ -222,7 +219,7 @@ final class ClientWatches {
         : Failures.refused("TIMED_OUT", "no response from " + hosts.describe());
   }
 
-  /** Ends all calls. The servers free theirs when the connections close. */
+  /** Ends all calls. */
   void close() {
     isClosed = true;
     List.copyOf(calls.keySet()).forEach(call -> end(call, call.failed(CLOSED)));

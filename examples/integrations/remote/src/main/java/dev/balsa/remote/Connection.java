@@ -6,6 +6,7 @@ import dev.balsa.remote.common.Failures;
 import dev.balsa.remote.common.Wire;
 import dev.balsa.remote.proto.DataGrpc;
 import dev.balsa.remote.proto.Failure;
+import dev.balsa.remote.proto.Request;
 import dev.balsa.remote.proto.RequestBatch;
 import dev.balsa.remote.proto.Response;
 import dev.balsa.remote.proto.ResponseBatch;
@@ -61,6 +62,9 @@ final class Connection implements StreamObserver<ResponseBatch> {
   /** Finds a host that has vanished without closing its connection, at a negligible cost. */
   private static final Duration IDLE_PING = Duration.ofMinutes(1);
 
+  /** How long the response to a cancelled watch is awaited. */
+  static final Duration CANCEL_TIME = Duration.ofSeconds(1);
+
   private static final Duration UNUSED = Duration.ofSeconds(1);
   private static final Duration UNUSED_AFTER_SUCCESS = Duration.ofMinutes(1);
 
@@ -83,6 +87,7 @@ final class Connection implements StreamObserver<ResponseBatch> {
   private final Liveness liveness = new Liveness();
   private final Hosts hosts;
   private final Queue<Attempt> unsent = new ArrayDeque<>();
+  private final Queue<Long> cancelled = new ArrayDeque<>();
   private final Map<Long, Sent> sent = new LinkedHashMap<>();
 
   /** The watches that were sent. They may stay unanswered, and hold up no other call. */
@@ -109,6 +114,9 @@ final class Connection implements StreamObserver<ResponseBatch> {
 
   /** When the host last said that commands of this connection wait in a line. */
   private long waitingNanos = startNanos;
+
+  /** Until then, the response to a cancelled watch may still say how long its query ran. */
+  private long awaitsWatchUntil = startNanos;
 
   private boolean hasSucceeded;
   private boolean isClosed;
@@ -173,11 +181,35 @@ final class Connection implements StreamObserver<ResponseBatch> {
     unsent.add(new Attempt(call, done));
   }
 
+  /**
+   * Makes the host stop a query or watch that was sent. That also works while no call can be sent.
+   */
+  void cancel(PendingCall call) {
+    if (cancelled.isEmpty()) {
+      Wire.post(hosts.loop, this::flush);
+    }
+    cancelled.add(call.request.getId());
+    if (call.request.hasWatch()) {
+      awaitsWatchUntil = System.nanoTime() + CANCEL_TIME.toNanos();
+    }
+  }
+
+  private void flushCancellations() {
+    while (isEstablished() && !cancelled.isEmpty()) {
+      RequestBatch.Builder batch = RequestBatch.newBuilder();
+      while (!cancelled.isEmpty() && batch.getRequestsCount() < Wire.MAX_BATCH) {
+        batch.addRequests(Request.newBuilder().setId(++lastId).setCancelWatch(cancelled.remove()));
+      }
+      Objects.requireNonNull(out).onNext(batch.build());
+    }
+  }
+
   private boolean canSend() {
     return isEstablished() && !isDraining && !unsent.isEmpty() && sentBytes < MAX_SENT_BYTES;
   }
 
   private void flush() {
+    flushCancellations();
     while (canSend()) {
       RequestBatch.Builder batch = RequestBatch.newBuilder();
       int bytes = 0;
@@ -203,7 +235,7 @@ final class Connection implements StreamObserver<ResponseBatch> {
           call.isSent = true;
           sentBytes += call.mayPark() ? 0 : size;
           (call.mayPark() ? parked : sent).put(++lastId, new Sent(unsent.remove(), nowNanos, size));
-          if (call.request.hasCommand()) {
+          if (call.request.hasCommand() || call.request.hasQuery()) {
             long leftMillis = TimeUnit.NANOSECONDS.toMillis(call.endNanos - nowNanos);
             call.request.setTimeoutMillis((int) Math.max(1, leftMillis));
           }
@@ -386,13 +418,15 @@ final class Connection implements StreamObserver<ResponseBatch> {
   /** A live server refuses a query that it cannot begin, so an unanswered one is running. */
   private boolean mayBeRunningQuery(Duration timeout) {
     return !liveness.isSilentFor(timeout)
-        && sent.values().stream().anyMatch(each -> each.attempt().call().awaitsQuery());
+        && (awaitsWatchUntil - System.nanoTime() > 0
+            || sent.values().stream().anyMatch(each -> each.attempt().call().awaitsQuery()));
   }
 
   /** Gives up all calls but the queries. Repeating a slow one would occupy member after member. */
   private void drain(String why) {
     isDraining = true;
     hosts.onDraining(this);
+    parked.values().forEach(watch -> cancel(watch.attempt().call()));
     failAllBut(PendingCall::awaitsQuery, address + ": " + why);
   }
 

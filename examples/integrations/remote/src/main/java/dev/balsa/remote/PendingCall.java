@@ -36,6 +36,9 @@ final class PendingCall {
 
   int retries;
 
+  /** For how long servers have run the query of this watch without an answer. */
+  long wastedMillis;
+
   /** Its number in the client's own session; null while it has none. */
   SessionWindow.@Nullable Numbered<PendingCall> numbered;
 

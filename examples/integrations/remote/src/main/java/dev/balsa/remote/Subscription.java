@@ -6,6 +6,7 @@ import dev.balsa.raft.spi.ExponentialBackoff;
 import dev.balsa.remote.common.Failures;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,9 @@ final class Subscription<A> {
   private static final Logger LOG = LoggerFactory.getLogger(Watch.class);
   private static final long MAX_PAUSE_TICKS = 2000 / RemoteClient.TICK_MILLIS;
 
+  /** Leaves a failing query less than 5 % of the apply thread. */
+  private static final int PAUSE_FACTOR = 20;
+
   private final Watch<A> watch;
   private final ClientWatches calls;
   private final CompletableFuture<?> future;
@@ -39,6 +43,8 @@ final class Subscription<A> {
   private @Nullable String reportedReason;
 
   private int lastingFailures;
+  private @Nullable PendingCall lastCall;
+  private long endedNanos;
 
   Subscription(
       Watch<A> watch,
@@ -67,19 +73,30 @@ final class Subscription<A> {
     if (!future.isDone()) {
       fetched = new CompletableFuture<>();
       var unused = fetched.whenComplete(this::onFetched);
-      watch.fetch(fetched, awaitsChange);
+      lastCall = watch.fetch(fetched, awaitsChange);
     }
   }
 
   private void fetchAfter(long ticks) {
-    if (ticks == 0) {
+    if (ticks <= 0 && (future.isDone() || calls.isClosed() || hasPausedEnough())) {
       fetch(/* awaitsChange= */ false);
     } else {
       calls.later(() -> fetchAfter(ticks - 1));
     }
   }
 
+  /** Commands wait while a query runs, so one that fails slowly must not be repeated at once. */
+  private boolean hasPausedEnough() {
+    if (lastCall == null) {
+      return true;
+    }
+    long pauseMillis =
+        lastCall.isSent ? Connection.CANCEL_TIME.toMillis() : PAUSE_FACTOR * lastCall.wastedMillis;
+    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - endedNanos) >= pauseMillis;
+  }
+
   private void onFetched(A answer, @Nullable Throwable failure) {
+    endedNanos = System.nanoTime();
     if (failure == null) {
       reportedReason = null;
       lastingFailures = 0;

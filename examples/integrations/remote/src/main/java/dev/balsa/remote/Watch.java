@@ -178,12 +178,13 @@ public final class Watch<A> implements AutoCloseable {
   }
 
   /** Completes the future with a changed answer, or with the current one. Called on the loop. */
-  void fetch(CompletableFuture<A> future, boolean awaitsChange) {
-    poll(future, Runnable::run, awaitsChange ? seenTag : ByteString.EMPTY, answer -> true);
+  @Nullable PendingCall fetch(CompletableFuture<A> future, boolean awaitsChange) {
+    return poll(future, Runnable::run, awaitsChange ? seenTag : ByteString.EMPTY, answer -> true)
+        .call;
   }
 
   /** Completes the future with the first answer after that tag which meets the condition. */
-  private void poll(
+  private Poll poll(
       CompletableFuture<A> future,
       Executor context,
       ByteString tag,
@@ -191,6 +192,7 @@ public final class Watch<A> implements AutoCloseable {
     Poll poll = new Poll(future, context, condition);
     var unused = future.whenComplete((answer, failure) -> Wire.post(loop, poll::cancel));
     poll.ask(tag);
+    return poll;
   }
 
   private static RemoteRefusedException refusal(Failure failure) {

@@ -58,14 +58,14 @@ final class NativeWrites {
   }
 
   synchronized List<Map.Entry<byte[], byte[]>> scan(
-      Supplier<RocksIterator> database, byte[] from, byte[] end, int limit)
+      Supplier<RocksIterator> database, byte[] from, byte[] end, int limit, Runnable onRow)
       throws RocksDBException {
     List<Map.Entry<byte[], byte[]>> entries = new ArrayList<>();
     try (RocksIterator stored = database.get();
         RocksIterator merged =
             batch.isOwningHandle() ? batch.newIteratorWithBase(stored) : stored) {
       merged.seek(from);
-      PendingWrites.copyStored(merged, end, entries, limit);
+      PendingWrites.copyStored(merged, end, entries, limit, onRow);
       merged.status(); // a read error ends the iteration just as the last entry does
     }
     return entries;

@@ -139,21 +139,26 @@ final class PendingWrites {
    * Returns copies, whose keys lack their first byte.
    */
   List<Map.Entry<byte[], byte[]>> scan(
-      Supplier<RocksIterator> database, byte[] from, byte[] end, int limit)
+      Supplier<RocksIterator> database, byte[] from, byte[] end, int limit, Runnable onRow)
       throws RocksDBException {
     NavigableMap<byte[], byte[]> onHeap =
         writes; // before the iterator, which misses a later commit
     NativeWrites large = offHeap;
     if (large != null) {
-      return large.scan(database, from, end, limit);
+      return large.scan(database, from, end, limit, onRow);
     }
     try (RocksIterator stored = database.get()) {
-      return merge(onHeap, stored, from, end, limit);
+      return merge(onHeap, stored, from, end, limit, onRow);
     }
   }
 
   private static List<Map.Entry<byte[], byte[]>> merge(
-      NavigableMap<byte[], byte[]> writes, RocksIterator stored, byte[] from, byte[] end, int limit)
+      NavigableMap<byte[], byte[]> writes,
+      RocksIterator stored,
+      byte[] from,
+      byte[] end,
+      int limit,
+      Runnable onRow)
       throws RocksDBException {
     List<Map.Entry<byte[], byte[]>> entries = new ArrayList<>();
     stored.seek(from);
@@ -162,29 +167,35 @@ final class PendingWrites {
       if (Arrays.compareUnsigned(key, end) >= 0) {
         break;
       }
-      if (Arrays.equals(copyStored(stored, key, entries, limit), key)) {
+      if (Arrays.equals(copyStored(stored, key, entries, limit, onRow), key)) {
         stored.next(); // overwritten or deleted
       }
       if (entries.size() == limit) {
         break;
       }
       if (write.getValue() != DELETED) {
+        onRow.run();
         entries.add(entry(key, write.getValue().clone()));
       }
     }
-    copyStored(stored, end, entries, limit);
+    copyStored(stored, end, entries, limit, onRow);
     stored.status(); // a read error ends the iteration just as the last entry does
     return entries;
   }
 
   /** Adds the stored entries below {@code end}. Returns the key at or above it, if one was met. */
   static byte @Nullable [] copyStored(
-      RocksIterator stored, byte[] end, List<Map.Entry<byte[], byte[]>> entries, int limit) {
+      RocksIterator stored,
+      byte[] end,
+      List<Map.Entry<byte[], byte[]>> entries,
+      int limit,
+      Runnable onRow) {
     for (; entries.size() < limit && stored.isValid(); stored.next()) {
       byte[] key = stored.key();
       if (Arrays.compareUnsigned(key, end) >= 0) {
         return key;
       }
+      onRow.run();
       entries.add(entry(key, stored.value()));
     }
     return null;

@@ -3,6 +3,7 @@ package dev.balsa.rocksdb;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.balsa.raft.query.QueryGuard;
 import dev.balsa.raft.service.Checked;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Migration;
@@ -114,6 +115,7 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
 
   /** The value of a key, including uncommitted changes; null if there is none. */
   protected final byte @Nullable [] get(byte[] key) {
+    checkQuery();
     try {
       return pending.get(database(), prefixed(DATA, key));
     } catch (RocksDBException e) {
@@ -201,6 +203,7 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
       throw new IllegalArgumentException("limit must be at least 0, but is " + limit);
     }
     requireOpen();
+    checkQuery();
     byte[] common = prefixed(DATA, prefix);
     byte[] first = Arrays.compareUnsigned(from, prefix) > 0 ? prefixed(DATA, from) : common;
     // The bound keeps RocksDB from stepping over the deleted keys of other prefixes.
@@ -208,9 +211,23 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
     try (Slice bound = new Slice(end);
         ReadOptions bounded = inOrder()) {
       bounded.setIterateUpperBound(bound);
-      return pending.scan(() -> database().newIterator(bounded), first, end, limit);
+      QueryGuard guard = guard();
+      Runnable onRow = guard == null ? () -> {} : guard::onRow;
+      return pending.scan(() -> database().newIterator(bounded), first, end, limit, onRow);
     } catch (RocksDBException e) {
       throw unreadable(e);
+    }
+  }
+
+  /** Null outside a query: a command that stopped on one member would split the replicas. */
+  private @Nullable QueryGuard guard() {
+    return isClientReadInProgress() ? QueryGuard.current() : null;
+  }
+
+  private void checkQuery() {
+    QueryGuard guard = guard();
+    if (guard != null) {
+      guard.onStep();
     }
   }
 

@@ -5,10 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.query.QueryGuard;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.RejectedException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -247,6 +249,28 @@ class RocksReplicasTest {
       copy.put(new byte[] {'o'}, "cluster 9 group 9".getBytes(UTF_8));
       assertThatThrownBy(() -> machine.install(checkpoint, 5))
           .hasMessageContaining("cluster 9 group 9");
+    } finally {
+      machine.close();
+    }
+  }
+
+  @Test
+  void aGuardStopsTheScansOfQueriesButNotOfCommands() throws IOException {
+    ScriptMachine machine = new ScriptMachine(options -> {}).openIn(newDirectory(), false);
+    var limits = new QueryGuard.Limits(() -> 0, "", Duration.ZERO, 2);
+    QueryGuard guard = new QueryGuard(limits, String.class, () -> false);
+    try {
+      byte[] command = ScriptMachine.keyed("k", "put,a,1;put,b,2;put,c,3;scan,");
+      assertThat(guard.run(() -> machine.applyAll(List.of(command))).get(0).value())
+          .isEqualTo("[a=1, b=2, c=3]");
+      assertThatThrownBy(
+              () ->
+                  machine
+                      .machineControl()
+                      .orElseThrow()
+                      .runReads(0, () -> guard.run(() -> machine.scan(new byte[0], 3))))
+          .hasMessageContaining("maxQueryRows=2");
+      assertThat(machine.failures).isEmpty();
     } finally {
       machine.close();
     }

@@ -243,6 +243,8 @@ record BalsaProperties(
    * @param earlyStateCheckInterval Least time between the extra checks of a small state that has
    *     changed; 0 for none, or 1m with the preset unless state-check-interval is set.
    * @param slowThreshold Time in one command or query from which it is logged.
+   * @param maxQueryTime Time after which a query fails; 0 for no limit.
+   * @param maxQueryRows Most rows that a query may fetch; 0 for no limit.
    * @param automaticSkipsPerMinute How many commands for which apply has thrown on every member a
    *     group may skip by itself in any minute; 0 to halt instead.
    */
@@ -268,6 +270,8 @@ record BalsaProperties(
       @Nullable Duration stateCheckInterval,
       @Nullable Duration earlyStateCheckInterval,
       @DefaultValue("100ms") Duration slowThreshold,
+      @DefaultValue("0s") Duration maxQueryTime,
+      @DefaultValue("0") long maxQueryRows,
       @DefaultValue("0") int automaticSkipsPerMinute) {}
 
   /**

@@ -29,6 +29,11 @@ public interface Calls extends ContextCarrier {
   /** A read whose own class says nothing, because it only passes on a user's query. */
   interface Wrapper {
     Class<?> queryType();
+
+    /** Whether its caller has left, although its future has not ended. For any thread. */
+    default boolean isAbandoned() {
+      return false;
+    }
   }
 
   /** A connection of a remote caller, which may share its name with other clients. */

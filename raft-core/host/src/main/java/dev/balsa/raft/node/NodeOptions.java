@@ -148,10 +148,14 @@ public record NodeOptions(
     Map<String, Object> extras) {
   private static final Extra<Duration> SLOW_THRESHOLD =
       new Extra<>("slowThreshold", Duration.class, Duration.ofMillis(100));
+  private static final Extra<Duration> MAX_QUERY_TIME =
+      new Extra<>("maxQueryTime", Duration.class, Duration.ZERO);
+  private static final Extra<Long> MAX_QUERY_ROWS = new Extra<>("maxQueryRows", Long.class, 0L);
   private static final Extra<CallTracer> TRACER = new Extra<>("tracer", CallTracer.class, null);
 
   /** A new option gets a constant here, a method that reads it, and one in the builder. */
-  private static final List<Extra<?>> EXTRAS = List.of(SLOW_THRESHOLD, TRACER);
+  private static final List<Extra<?>> EXTRAS =
+      List.of(SLOW_THRESHOLD, MAX_QUERY_TIME, MAX_QUERY_ROWS, TRACER);
 
   private static final String NO_LEADER_ZONE = "none";
   private static final int MAX_SKIPS_PER_MINUTE = 1_000;
@@ -232,6 +236,19 @@ public record NodeOptions(
         slow.compareTo(Duration.ofMillis(1)) >= 0 && slow.compareTo(MAX_TIMEOUT) <= 0,
         "slowThreshold",
         "slowThreshold must be 1 ms to 365 days (slowThreshold=" + slow + ")");
+    requireTimeLimit(MAX_QUERY_TIME.name, MAX_QUERY_TIME.in(extras));
+    long rows = MAX_QUERY_ROWS.in(extras);
+    require(
+        rows >= 0,
+        "maxQueryRows",
+        "maxQueryRows must be positive, or 0 for no limit (maxQueryRows=" + rows + ")");
+  }
+
+  private static void requireTimeLimit(String name, Duration limit) {
+    require(
+        !limit.isNegative() && limit.compareTo(MAX_TIMEOUT) <= 0,
+        name,
+        "%s must be up to 365 days, or 0 for no limit (%s=%s)".formatted(name, name, limit));
   }
 
   private record Extra<T>(String name, Class<T> type, T byDefault) {
@@ -262,6 +279,23 @@ public record NodeOptions(
    */
   public Duration slowThreshold() {
     return SLOW_THRESHOLD.in(extras);
+  }
+
+  /**
+   * The time after which a running query fails with {@code QUERY_FAILED}. It is checked while the
+   * query reads from a {@code JdbcMachine} or {@code RocksMachine}, or encodes its answer. Up to
+   * 365 days; default zero, for no limit.
+   */
+  public Duration maxQueryTime() {
+    return MAX_QUERY_TIME.in(extras);
+  }
+
+  /**
+   * The most rows that one query may fetch from those machines, in all its statements or scans.
+   * Rows that SQL only filters or sums do not count. Default 0, for no limit.
+   */
+  public long maxQueryRows() {
+    return MAX_QUERY_ROWS.in(extras);
   }
 
   /** What records a span for each typed command and each query of this host. Default none. */
@@ -904,6 +938,18 @@ public record NodeOptions(
     /** See {@link NodeOptions#slowThreshold()}. */
     public Builder slowThreshold(Duration slowThreshold) {
       extras.put(SLOW_THRESHOLD.name, slowThreshold);
+      return this;
+    }
+
+    /** See {@link NodeOptions#maxQueryTime()}. */
+    public Builder maxQueryTime(Duration maxQueryTime) {
+      extras.put(MAX_QUERY_TIME.name, maxQueryTime);
+      return this;
+    }
+
+    /** See {@link NodeOptions#maxQueryRows()}. */
+    public Builder maxQueryRows(long maxQueryRows) {
+      extras.put(MAX_QUERY_ROWS.name, maxQueryRows);
       return this;
     }
 

@@ -46,7 +46,7 @@ public interface Codec<T> {
    * @throws IllegalArgumentException if the codec cannot write it
    */
   default byte[] encode(T value) {
-    return Encoding.bytes(out -> write(value, out));
+    return Encoding.bytes(this, out -> write(value, out));
   }
 
   /**

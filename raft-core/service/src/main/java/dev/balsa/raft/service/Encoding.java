@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.query.QueryGuard;
 import dev.balsa.raft.service.snapshot.StateScope;
 import dev.balsa.raft.service.snapshot.Wtf8;
 import java.io.ByteArrayInputStream;
@@ -48,7 +49,13 @@ final class Encoding {
   }
 
   static byte[] bytes(Content content) {
+    return bytes(null, content);
+  }
+
+  /** With a codec, a query that encodes a large value can be stopped. */
+  static byte[] bytes(@Nullable Object codec, Content content) {
     Output bytes = new Output();
+    bytes.codec = codec;
     try {
       content.writeTo(new Streams.UnlockedOutput(bytes));
     } catch (IOException e) {
@@ -276,6 +283,7 @@ final class Encoding {
     private @Nullable List<ByteBuffer> parts;
 
     private int partsBytes;
+    private @Nullable Object codec;
 
     @Override
     public void write(int value) {
@@ -296,6 +304,10 @@ final class Encoding {
         return;
       }
       int needed = Math.addExact(size(), length);
+      QueryGuard guard = needed > PART_BYTES ? QueryGuard.current() : null;
+      if (guard != null && codec != null) {
+        guard.onEncoding(codec, needed);
+      }
       if (parts == null && count < PART_BYTES) {
         bytes = Arrays.copyOf(bytes, Math.max(needed, 2 * bytes.length));
         return;
@@ -328,6 +340,10 @@ final class Encoding {
     private byte[] copy() {
       if (parts == null) {
         return Arrays.copyOf(bytes, count);
+      }
+      QueryGuard guard = QueryGuard.current();
+      if (guard != null && codec != null) {
+        guard.beforeAllocating(size());
       }
       ByteBuffer all = ByteBuffer.allocate(size());
       parts.forEach(part -> all.put(part.duplicate()));

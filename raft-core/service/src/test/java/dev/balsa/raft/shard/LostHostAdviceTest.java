@@ -49,8 +49,12 @@ class LostHostAdviceTest {
         cluster.await(first.create(7, Set.of(1L, 2L, 3L)));
       }
       assertThat(Diagnosis.toleratedFailures(reports(cluster))).isOne();
-      cluster.crash(3);
+      cluster.stop(3);
       hosts.remove(3L);
+      // This transport notices a stopped peer only when it sends, which an idle follower does not.
+      for (var host : hosts.values()) {
+        var unused = host.planRecovery(Shards.CATALOG_GROUP, 0);
+      }
       assertThat(
               Diagnosis.of(reports(cluster), List.of())
                   .problems()

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc.connection;
 
+import dev.balsa.raft.query.QueryGuard;
 import java.lang.reflect.Array;
 import java.lang.reflect.Method;
 import java.sql.ResultSet;
@@ -52,6 +53,10 @@ final class MachineResultSet {
     }
     return switch (name) {
       case "next" -> {
+        QueryGuard guard = QueryGuard.current();
+        if (guard != null) {
+          guard.onStep(); // a library builds its own copy of the rows
+        }
         position = Math.min(position, rows.size()) + 1;
         yield isOnRow();
       }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc.connection;
 
+import dev.balsa.raft.query.QueryGuard;
 import java.sql.Blob;
 import java.sql.Clob;
 import java.sql.Date;
@@ -39,7 +40,8 @@ public final class Rows {
   }
 
   /** Reads up to {@code limit} rows, and closes the source. */
-  public static Rows read(ResultSet source, int limit) throws SQLException {
+  public static Rows read(ResultSet source, int limit, @Nullable QueryGuard guard)
+      throws SQLException {
     try (source) {
       ResultSetMetaData metadata = source.getMetaData();
       List<Column> columns = new ArrayList<>();
@@ -53,16 +55,19 @@ public final class Rows {
                 metadata.getColumnTypeName(i),
                 metadata.getColumnClassName(i)));
       }
-      List<@Nullable Object[]> values = new ArrayList<>();
-      while (values.size() < limit && source.next()) {
-        @Nullable Object[] row = new Object[columns.size()];
-        for (int i = 0; i < row.length; i++) {
-          row[i] = valueOf(source, i + 1);
-        }
-        values.add(row);
-      }
+      List<@Nullable Object[]> values =
+          RowList.<@Nullable Object[]>read(
+              source, limit, guard, () -> rowOf(source, columns.size()));
       return new Rows(columns, values);
     }
+  }
+
+  private static @Nullable Object[] rowOf(ResultSet source, int columns) throws SQLException {
+    @Nullable Object[] row = new Object[columns];
+    for (int i = 0; i < columns; i++) {
+      row[i] = valueOf(source, i + 1);
+    }
+    return row;
   }
 
   /** H2's own objects depend on the JVM's time zone, or on the open cursor. */

@@ -45,6 +45,9 @@ final class DataService extends DataGrpc.DataImplBase {
   /** How long one connection's queue of queries may keep other connections waiting. */
   static final Duration QUERY_SLICE = Duration.ofSeconds(1);
 
+  /** Lets the client report its own timeout, which it checks only at each tick. */
+  private static final long DEADLINE_GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
   private static final int SMALL_PAYLOAD_BYTES = 256;
 
   final int maxMessageBytes;
@@ -217,7 +220,13 @@ final class DataService extends DataGrpc.DataImplBase {
   private void park(MeteredCall<?, ?> call, Request request, Exchange exchange) {
     CompletableFuture<ServerWatches.Outcome> outcome;
     try {
-      outcome = watches.start(calls, call, request, call.unaryBytes());
+      outcome =
+          watches.start(
+              calls,
+              call,
+              request,
+              call.unaryBytes(),
+              nanos -> exchange.wastedMillis = TimeUnit.NANOSECONDS.toMillis(nanos));
     } catch (RequestRefusedException e) {
       exchange.failure = Failures.of(e);
       exchange.done.accept(exchange);
@@ -301,6 +310,7 @@ final class DataService extends DataGrpc.DataImplBase {
     private final Consumer<Exchange> done;
     private volatile boolean isCancelled;
     private long requestBytes;
+    private long wastedMillis;
     private TypedCalls.@Nullable Reply reply;
     private byte @Nullable [] value;
     private @Nullable Failure failure;
@@ -380,7 +390,10 @@ final class DataService extends DataGrpc.DataImplBase {
 
     @Override
     public boolean isAbandoned() {
-      return isCancelled || call.isEnded();
+      // A client that is frozen or cut off cannot cancel its query.
+      return isCancelled
+          || call.isEnded()
+          || (isQuery && System.nanoTime() - startNanos - DEADLINE_GRACE_NANOS > timeoutNanos);
     }
 
     @Override
@@ -479,6 +492,11 @@ final class DataService extends DataGrpc.DataImplBase {
     }
 
     @Override
+    public int maxBytes() {
+      return maxMessageBytes;
+    }
+
+    @Override
     public void put(byte[] encoded) {
       if (encoded.length > maxMessageBytes) {
         fail(Failures.tooLarge("result", encoded.length, maxMessageBytes));
@@ -536,9 +554,13 @@ final class DataService extends DataGrpc.DataImplBase {
         Failure failed = Objects.requireNonNull(failure);
         from.meters.onFailure(failed);
         from.meters.onCallEnded(kind, failed, nowNanos - startNanos);
-        return Response.newBuilder().setId(id).setFailure(failed).build();
+        return Response.newBuilder()
+            .setId(id)
+            .setWastedMillis(wastedMillis)
+            .setFailure(failed)
+            .build();
       }
-      Response.Builder response = reply.start().setId(id);
+      Response.Builder response = reply.start().setId(id).setWastedMillis(wastedMillis);
       // These succeed without a query, and must not hide that all queries fail.
       if (!isCancellation && !isListing && !response.getUnchanged()) {
         from.meters.onCallEnded(kind, null, nowNanos - startNanos);

@@ -126,8 +126,7 @@ public final class GrpcServer {
     Access access = new Access(options, callers);
     InFlight inFlight = new InFlight(options.maxRequests());
     StuckCalls stuck = new StuckCalls();
-    ServerWatches watches =
-        new ServerWatches(new WatchLimits(options.maxWatches(), options.maxWatchBytes()), stuck);
+    ServerWatches watches = new ServerWatches(options, stuck);
     server
         .bossEventLoopGroup(loops)
         .workerEventLoopGroup(loops)

@@ -133,8 +133,7 @@ final class PortWarmUp {
         ServerConnection.negotiator(security, OPTIONS.newBudget(), new PortMeters(null));
     Access access = new Access(OPTIONS, callers);
     StuckCalls stuck = new StuckCalls();
-    ServerWatches watches =
-        new ServerWatches(new WatchLimits(OPTIONS.maxWatches(), OPTIONS.maxWatchBytes()), stuck);
+    ServerWatches watches = new ServerWatches(OPTIONS, stuck);
     InFlight inFlight = new InFlight(OPTIONS.maxRequests());
     DataService data = new DataService(noReplica(), access, inFlight, watches, stuck, OPTIONS);
     return NettyServerBuilder.forAddress(

@@ -2,6 +2,7 @@
 package dev.balsa.remote.server;
 
 import dev.balsa.raft.node.RaftException;
+import dev.balsa.raft.query.QueryStoppedException;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.remote.common.Failures;
 import org.jspecify.annotations.NullMarked;
@@ -13,6 +14,9 @@ final class RequestRefusedException extends RaftException {
 
   private final String reason;
   private final String code;
+
+  /** For how long a watch's query had run when it failed. */
+  long queryNanos;
 
   RequestRefusedException(String reason, String detail) {
     this(reason, detail, "");
@@ -28,7 +32,11 @@ final class RequestRefusedException extends RaftException {
   static RequestRefusedException ofQuery(Throwable thrown) {
     String code =
         RaftException.from(thrown) instanceof RejectedException rejection ? rejection.code() : "";
-    return new RequestRefusedException("QUERY_FAILED", thrown.toString(), code);
+    String detail =
+        thrown instanceof QueryStoppedException
+            ? String.valueOf(thrown.getMessage())
+            : thrown.toString();
+    return new RequestRefusedException("QUERY_FAILED", detail, code);
   }
 
   @Override

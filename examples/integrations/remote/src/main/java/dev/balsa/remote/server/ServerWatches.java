@@ -18,9 +18,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -48,9 +48,10 @@ final class ServerWatches {
 
   final WatchLimits limits;
   private final StuckCalls stuck;
+  private final int maxAnswerBytes;
 
-  /** The queries that an apply thread is running now. */
-  private final Set<Key> running = ConcurrentHashMap.newKeySet();
+  /** The queries that an apply thread is running now, and since when. */
+  private final Map<Key, Long> running = new ConcurrentHashMap<>();
 
   /** By gRPC call and request id. */
   private final Map<MeteredCall<?, ?>, Map<Long, CompletableFuture<Outcome>>> parked =
@@ -58,8 +59,9 @@ final class ServerWatches {
 
   private boolean isClosed;
 
-  ServerWatches(WatchLimits limits, StuckCalls stuck) {
-    this.limits = limits;
+  ServerWatches(ServerOptions options, StuckCalls stuck) {
+    this.maxAnswerBytes = options.maxMessageBytes();
+    this.limits = new WatchLimits(options.maxWatches(), options.maxWatchBytes());
     this.stuck = stuck;
   }
 
@@ -67,22 +69,47 @@ final class ServerWatches {
    * Parks an authorized request, or throws its refusal.
    *
    * @param callBytes what the gRPC call holds for this request alone
+   * @param onWasted gets the nanoseconds of a run that has failed or is left, before the outcome
    */
   CompletableFuture<Outcome> start(
-      TypedCalls<?, ?, ?, ?, ?> calls, MeteredCall<?, ?> call, Request request, long callBytes) {
+      TypedCalls<?, ?, ?, ?, ?> calls,
+      MeteredCall<?, ?> call,
+      Request request,
+      long callBytes,
+      LongConsumer onWasted) {
     validate(request);
     long id = request.getId();
     long bytes = WATCH_BYTES + callBytes + (long) MemoryBudget.COPIES * request.getSerializedSize();
     CompletableFuture<Outcome> outcome = new CompletableFuture<>();
+    Key key =
+        new Key(
+            this,
+            calls.groups().resolve(request.getShard()),
+            request.getWatch().getQuery(),
+            Math.max(1, request.getComponentVersion()));
     register(call, id, bytes, outcome);
     CompletableFuture<Outcome> released =
-        outcome.whenComplete((result, failure) -> unregister(call, id, bytes));
+        outcome.whenComplete(
+            (result, failure) -> {
+              unregister(call, id, bytes);
+              onWasted.accept(wastedNanos(key, failure));
+            });
     try {
-      await(calls, request, outcome);
+      await(calls, request, key, outcome, released);
     } catch (RuntimeException | Error e) {
       outcome.completeExceptionally(e);
     }
     return released;
+  }
+
+  private long wastedNanos(Key key, @Nullable Throwable failure) {
+    Long start = running.get(key);
+    if (start != null) {
+      return System.nanoTime() - start;
+    }
+    return failure != null && RaftException.from(failure) instanceof RequestRefusedException refusal
+        ? refusal.queryNanos
+        : 0;
   }
 
   private static void validate(Request request) {
@@ -119,10 +146,14 @@ final class ServerWatches {
   }
 
   private <R, Q, A, M extends StateMachine<Applied<R>>> void await(
-      TypedCalls<?, R, Q, A, M> calls, Request request, CompletableFuture<Outcome> outcome) {
+      TypedCalls<?, R, Q, A, M> calls,
+      Request request,
+      Key key,
+      CompletableFuture<Outcome> outcome,
+      CompletableFuture<?> released) {
     WatchRequest watch = request.getWatch();
     Q query = calls.queries().decode(watch.getQuery(), "QUERY_FAILED");
-    int version = Math.max(1, request.getComponentVersion());
+
     var unused =
         calls
             .replicas()
@@ -131,7 +162,7 @@ final class ServerWatches {
                 replica -> {
                   RaftNode<?> node = replica.node();
                   StuckCalls.requireLeader(node);
-                  Key key = new Key(this, node.group(), watch.getQuery(), version);
+
                   CompletableFuture<TaggedAnswer> changed =
                       node.readWhen(
                           key,
@@ -139,7 +170,7 @@ final class ServerWatches {
                           answer -> !answer.tag().equals(watch.getSeenTag()),
                           timeoutOf(watch));
                   endIfStuck(node, watch, key, changed);
-                  var unusedEnd = outcome.whenComplete((result, failure) -> changed.cancel(false));
+                  var unusedEnd = released.whenComplete((result, failure) -> changed.cancel(false));
                   return changed.thenApply(answer -> outcomeOf(answer, calls.groups(), node));
                 })
             .whenComplete((result, failure) -> end(outcome, result, failure));
@@ -148,7 +179,7 @@ final class ServerWatches {
   private void endIfStuck(
       RaftNode<?> node, WatchRequest watch, Key key, CompletableFuture<?> read) {
     if (timeoutOf(watch).isZero()) {
-      stuck.addQuery(node, read, /* needsLeader= */ true, () -> !running.contains(key));
+      stuck.addQuery(node, read, /* needsLeader= */ true, () -> !running.containsKey(key));
     } else {
       stuck.addWatch(node, read);
     }
@@ -159,15 +190,18 @@ final class ServerWatches {
     return new WatchedQuery(
         Calls.typeOf(query),
         () -> {
-          running.add(key);
+          long start = System.nanoTime();
+          running.put(key, start);
           try {
-            A answer = calls.answer(replica, query);
             return TaggedAnswer.of(
-                answer == null
-                    ? null
-                    : calls.protocol().answers().encodeForVersion(answer, key.version()));
-          } catch (Exception | StackOverflowError e) {
-            throw RequestRefusedException.ofQuery(e);
+                calls.answer(
+                    replica.node(),
+                    () -> calls.handler().answer(replica.machine(), query),
+                    key.version(),
+                    maxAnswerBytes));
+          } catch (RequestRefusedException e) {
+            e.queryNanos = System.nanoTime() - start;
+            throw e;
           } finally {
             running.remove(key);
           }

@@ -8,6 +8,7 @@ import dev.balsa.raft.load.Origin;
 import dev.balsa.raft.load.Source;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.query.QueryGuard;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.RejectedException;
@@ -20,7 +21,9 @@ import dev.balsa.remote.QueryHandler;
 import dev.balsa.remote.proto.Request;
 import dev.balsa.remote.proto.Response;
 import java.io.IOException;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
@@ -39,7 +42,8 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
     LongFunction<CompletableFuture<Shards.Replica<R, M>>> replicas,
     QueryHandler<M, Q, A> handler,
     NestingLimit<C> commands,
-    NestingLimit<Q> queries) {
+    NestingLimit<Q> queries,
+    AnswerEncoder<A> answers) {
 
   public TypedCalls(
       Protocol<C, R, Q, A> protocol,
@@ -52,7 +56,8 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
         replicas,
         handler,
         new NestingLimit<>(protocol.commands()),
-        new NestingLimit<>(protocol.queries()));
+        new NestingLimit<>(protocol.queries()),
+        new AnswerEncoder<>(protocol.answers()));
   }
 
   /** A response without its value. It is built later, so that the apply thread does not do it. */
@@ -76,6 +81,8 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
     /** The client that proposes for the request's caller. */
     <X, Y> TypedClient<X, Y> client(Codec<X> commands, RaftNode<Applied<Y>> node);
 
+    int maxBytes();
+
     void put(byte[] encoded);
 
     void fail(String problem);
@@ -92,7 +99,10 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
     private final Class<?> type;
     private final AtomicReference<@Nullable Supplier<Reply>> pending;
 
-    QueuedRead(Class<?> type, Supplier<Reply> read) {
+    private volatile @Nullable Source source;
+
+    QueuedRead(Class<?> type, Source source, Supplier<Reply> read) {
+      this.source = source;
       this.type = type;
       this.pending = new AtomicReference<>(read);
     }
@@ -102,8 +112,18 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
       return type;
     }
 
+    @Override
+    public boolean isAbandoned() {
+      Source caller = source;
+      return caller == null || caller.isAbandoned();
+    }
+
     boolean tryWithdraw() {
-      return pending.getAndSet(null) != null;
+      boolean isWithdrawn = pending.getAndSet(null) != null;
+      if (isWithdrawn) {
+        source = null;
+      }
+      return isWithdrawn;
     }
 
     @Override
@@ -270,15 +290,21 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
           output.beforeQuery();
           long startNanos = System.nanoTime();
           try {
-            encode(protocol.answers(), answer(replica, query), version, output);
+            byte[] encoded =
+                answer(
+                    replica.node(),
+                    () -> handler.answer(replica.machine(), query),
+                    version,
+                    output.maxBytes());
+            if (encoded != null) {
+              output.put(encoded);
+            }
             return () -> from(replica.node());
-          } catch (Exception | StackOverflowError e) {
-            throw RequestRefusedException.ofQuery(e);
           } finally {
             output.afterQuery(type, System.nanoTime() - startNanos);
           }
         };
-    QueuedRead queued = new QueuedRead(type, read);
+    QueuedRead queued = new QueuedRead(type, output, read);
     CompletableFuture<Reply> reply =
         request.hasMinIndex()
             ? replica.node().readAtLeast(request.getMinIndex(), queued)
@@ -287,15 +313,32 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
     return reply;
   }
 
-  /** Runs a query, and reports what it throws, unless that is a deliberate rejection. */
-  @Nullable A answer(Shards.Replica<R, M> replica, Q query) throws Exception {
+  /**
+   * Runs a query and encodes its answer. Reports a failure, unless that is a deliberate rejection.
+   */
+  byte @Nullable [] answer(
+      RaftNode<?> node, Callable<@Nullable A> query, int version, int maxBytes) {
+    QueryGuard guard = Objects.requireNonNull(QueryGuard.current());
     try {
-      return handler.answer(replica.machine(), query);
+      return encodedAnswer(query, version, maxBytes, guard);
     } catch (Exception | Error e) {
       if (!(RaftException.from(e) instanceof RejectedException)) {
-        HealthAccess.callsOf(replica.node()).onQueryThrew(replica.node().group(), e);
+        HealthAccess.callsOf(node).onQueryThrew(node.group(), e);
       }
-      throw e;
+      if (e instanceof Error fatal && !(e instanceof StackOverflowError)) {
+        throw fatal;
+      }
+      throw RequestRefusedException.ofQuery(e);
+    }
+  }
+
+  private byte @Nullable [] encodedAnswer(
+      Callable<@Nullable A> query, int version, int maxBytes, QueryGuard guard) throws Exception {
+    try {
+      A answer = query.call();
+      return answer == null ? null : answers.encode(answer, version, maxBytes, guard);
+    } finally {
+      guard.requireNotStopped(); // the handler or the codec may have caught or wrapped that
     }
   }
 

@@ -15,6 +15,8 @@ import static dev.balsa.server.settings.Setting.NODE_INBOX_BYTES;
 import static dev.balsa.server.settings.Setting.NODE_INBOX_CAPACITY;
 import static dev.balsa.server.settings.Setting.NODE_LOOPS;
 import static dev.balsa.server.settings.Setting.NODE_MAX_COMMAND_BYTES;
+import static dev.balsa.server.settings.Setting.NODE_MAX_QUERY_ROWS;
+import static dev.balsa.server.settings.Setting.NODE_MAX_QUERY_TIME;
 import static dev.balsa.server.settings.Setting.NODE_REPAIR;
 import static dev.balsa.server.settings.Setting.NODE_REQUEST_TIMEOUT;
 import static dev.balsa.server.settings.Setting.NODE_SLEEP_AFTER_TICKS;
@@ -113,6 +115,8 @@ public final class LibraryOptions {
         .balanceLeaders(settings.isOn(NODE_BALANCE_LEADERS))
         .checkpointBytesPerSecond(settings.number(NODE_CHECKPOINT_BYTES_PER_SECOND))
         .slowThreshold(settings.duration(NODE_SLOW_THRESHOLD))
+        .maxQueryTime(settings.duration(NODE_MAX_QUERY_TIME))
+        .maxQueryRows(settings.number(NODE_MAX_QUERY_ROWS))
         .automaticSkipsPerMinute(settings.count(NODE_AUTOMATIC_SKIPS_PER_MINUTE))
         .build();
   }

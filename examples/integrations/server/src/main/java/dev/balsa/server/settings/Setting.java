@@ -170,6 +170,13 @@ public enum Setting {
       Syntax.DURATION,
       "100ms",
       "Time in one command or query from which it is logged"),
+  NODE_MAX_QUERY_TIME(
+      "node.max-query-time",
+      Syntax.DURATION,
+      "0s",
+      "Time after which a query fails; 0 for no limit"),
+  NODE_MAX_QUERY_ROWS(
+      "node.max-query-rows", Syntax.LONG, "0", "Most rows that a query may fetch; 0 for no limit"),
   NODE_AUTOMATIC_SKIPS_PER_MINUTE(
       "node.automatic-skips-per-minute",
       Syntax.INT,

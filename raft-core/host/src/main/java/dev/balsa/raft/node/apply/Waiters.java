@@ -204,7 +204,8 @@ public final class Waiters {
     long start = context.clock.nanoTime();
     Object answer;
     try {
-      answer = query.get();
+      // A waiter's timeout does not stop the run, since its last run comes after that.
+      answer = context.queries.run(group.id(), query, () -> haveAllLeft(waiters));
     } catch (Throwable e) {
       answers += waiters.size();
       fail(waiters, e);
@@ -215,6 +216,15 @@ public final class Waiters {
     for (Waiter<?> waiter : waiters) {
       answers += offer(waiter, answer) ? 1 : 0;
     }
+  }
+
+  private static boolean haveAllLeft(List<Waiter<?>> waiters) {
+    for (Waiter<?> waiter : waiters) {
+      if (!waiter.future.isDone()) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** Returns whether the waiter has ended. */

@@ -43,6 +43,7 @@ public final class HostContext {
   public final Repairs repairs;
   public final MigrationPause migrationPause;
   public final CallMeters calls;
+  public final Queries queries;
 
   /** Bounds the unanswered requests of all groups. */
   public final RequestGate gate;
@@ -193,6 +194,7 @@ public final class HostContext {
     this.identity = storage.identity();
     this.calls =
         new CallMeters(clock, metrics, identity.member().id(), GroupHealth.CATALOG_GROUP, options);
+    this.queries = new Queries(clock, options, GroupHealth.CATALOG_GROUP);
     this.directory = new OwnDirectory(storage, options.repair(), fetches, loops, levels);
     this.gate = new RequestGate(options.inboxCapacity(), options.inboxBytes());
     this.indexReads = new RequestGate(options.inboxCapacity(), 0);

@@ -13,6 +13,7 @@ import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.LogText;
+import dev.balsa.raft.query.QueryStoppedException;
 import dev.balsa.raft.spi.CallTracer.Side;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -153,6 +154,9 @@ public final class CallMeters implements Calls {
   }
 
   private static boolean isThrownByQuery(Kind kind, Throwable failure) {
+    if (failure instanceof QueryStoppedException) {
+      return true;
+    }
     // A caller's cancel or orTimeout completes the call's own future.
     return kind != Kind.COMMAND
         && !(failure instanceof RaftException

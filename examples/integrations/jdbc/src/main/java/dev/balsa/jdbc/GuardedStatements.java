@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.jdbc;
+
+import dev.balsa.raft.query.QueryGuard;
+import java.sql.SQLException;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the statements of queries on one connection, so that their guard can stop them. A row mapper
+ * may run further statements. Not thread-safe.
+ */
+@NullMarked
+final class GuardedStatements {
+  interface Work<T> {
+    T run() throws SQLException;
+  }
+
+  private final Interrupter interrupter;
+
+  /** The guard of the innermost running statement; null if that must not be stopped. */
+  private @Nullable QueryGuard watched;
+
+  private int running;
+  private boolean wasStopped;
+
+  GuardedStatements(SqlDatabase database, Sql sql) throws SQLException {
+    interrupter = database.isH2() ? new H2Interrupter(sql) : SqliteInterrupter.on(database, sql);
+  }
+
+  boolean isIdle() {
+    return running == 0;
+  }
+
+  /** A write is never stopped, nor what runs inside it: SQLite would roll its transaction back. */
+  <T> T run(QueryGuard guard, boolean isWrite, Work<T> statement) throws SQLException {
+    guard.onStep();
+    QueryGuard outer = watched;
+    boolean isStoppable = !isWrite && (isIdle() || outer != null);
+    watch(isStoppable ? guard : null);
+    running++;
+    try {
+      T result = statement.run();
+      guard.requireNotStopped();
+      return result;
+    } catch (SQLException e) {
+      if (isStoppable) {
+        interrupter.onFailure(guard, e);
+        guard.requireNotStopped(); // a virtual table can report the stop as corruption
+      }
+      throw e;
+    } finally {
+      running--;
+      watch(outer);
+      wasStopped |= isStoppable && guard.isStopped();
+    }
+  }
+
+  private void watch(@Nullable QueryGuard guard) {
+    watched = guard;
+    interrupter.watch(guard);
+  }
+
+  /** Called after each statement, so that no command meets what a stopped one has left. */
+  void maybeCleanUp() throws SQLException {
+    if (wasStopped && isIdle()) {
+      wasStopped = false;
+      interrupter.cleanUp();
+    }
+  }
+}

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.jdbc;
+
+import dev.balsa.raft.query.QueryGuard;
+import java.io.File;
+import java.sql.SQLException;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.sqlite.ProgressHandler;
+import org.sqlite.SQLiteErrorCode;
+import org.sqlite.SQLiteException;
+
+/**
+ * Stops statements from SQLite's progress handler. {@code sqlite3_interrupt} could also hit the
+ * next statement, which may be a command's.
+ */
+@NullMarked
+final class SqliteInterrupter extends ProgressHandler implements Interrupter {
+  /** About 20 microseconds of simple work, beside which the callback costs 1 %. */
+  private static final int INSTRUCTIONS = 1000;
+
+  /** A sort writes up to 2 MB in this time. */
+  private static final long DISK_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
+  /** Four segments of the Raft log, which may be on the same disk. */
+  private static final long MAX_DISK_MARGIN = 256 << 20;
+
+  /** In a transaction without writes, these can concern only temporary files and memory. */
+  private static final Set<SQLiteErrorCode> SHORTAGES =
+      Set.of(
+          SQLiteErrorCode.SQLITE_FULL,
+          SQLiteErrorCode.SQLITE_IOERR_WRITE,
+          SQLiteErrorCode.SQLITE_NOMEM);
+
+  private final SqlDatabase database;
+  private final Sql sql;
+  private final File temporary;
+  private @Nullable QueryGuard guard;
+
+  /** The free bytes that the statement must leave; negative until the first check. */
+  private long diskMargin;
+
+  private long checkedNanos = System.nanoTime();
+
+  private SqliteInterrupter(SqlDatabase database, Sql sql) throws SQLException {
+    this.database = database;
+    this.sql = sql;
+    this.temporary = SqliteLibrary.temporaryDirectory(sql);
+  }
+
+  /** The handler stays installed, because setting it costs a fifth of a point read. */
+  static Interrupter on(SqlDatabase database, Sql sql) throws SQLException {
+    SqliteInterrupter handler = new SqliteInterrupter(database, sql);
+    setHandler(sql.connection(), INSTRUCTIONS, handler);
+    return handler;
+  }
+
+  @Override
+  public void watch(@Nullable QueryGuard next) {
+    if (guard == null) {
+      diskMargin = -1;
+    }
+    guard = next;
+  }
+
+  @Override
+  protected int progress() {
+    QueryGuard query = guard;
+    if (query == null) {
+      return 0;
+    }
+    long now = System.nanoTime();
+    if (now - checkedNanos > DISK_CHECK_NANOS) {
+      checkedNanos = now;
+      checkDisk(query);
+    }
+    return query.mustStop() ? 1 : 0;
+  }
+
+  /** The margin is relative, so that a query that needs no space still runs on a full disk. */
+  private void checkDisk(QueryGuard query) {
+    long free = temporary.getUsableSpace();
+    if (diskMargin < 0) {
+      diskMargin = Math.min(MAX_DISK_MARGIN, free / 5);
+    } else if (free < diskMargin) {
+      query.stop("it has left only %s bytes free on the disk".formatted(free));
+    }
+  }
+
+  @Override
+  public void onFailure(QueryGuard query, SQLException failure) {
+    if (failure instanceof SQLiteException error && SHORTAGES.contains(error.getResultCode())) {
+      query.stop("its temporary data does not fit (" + error.getResultCode().name() + ")");
+    }
+  }
+
+  /**
+   * SQLite may have ended the transaction, so that the next command would commit without its index.
+   * A full-text table can also keep the error for its next statement, until the schema is reloaded.
+   */
+  @Override
+  public void cleanUp() throws SQLException {
+    sql.closeCachedStatements();
+    var unused = database.rollBack(sql, /* hasSavepoint= */ false);
+    sql.execute("PRAGMA writable_schema = RESET");
+  }
+}
