@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftException;
+import dev.balsa.raft.query.QueryGuard;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedGroup;
 import java.io.IOException;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
@@ -150,6 +152,29 @@ class QueryLimitsTest {
           "heap");
       Page huge = new Page(Collections.nCopies(100_000, "x".repeat(10_000)));
       assertStopped(group.read(machine -> Codec.of(Page.class).encode(huge)), "heap");
+
+      assertStopped(
+          group.read(
+              machine ->
+                  machine.query(
+                      ENDLESS + "SELECT zeroblob(1900000) FROM n", row -> row.getBytes(1))),
+          "heap");
+
+      // A query of short statements runs beside the one that fills the heap.
+      var runaway = group.read(machine -> machine.rows(wide));
+      QueryGuard paging = new QueryGuard(StoppedQueriesTest.NONE, String.class, () -> false);
+      assertThat(
+              paging.<Boolean>run(
+                  () -> {
+                    while (!runaway.isDone()) {
+                      paging.onStep();
+                      LockSupport.parkNanos(1_000_000);
+                    }
+                    paging.onStep();
+                    return true;
+                  }))
+          .isTrue();
+      assertStopped(runaway, "heap");
 
       // These fit: 25 MB that are kept, and 200 MB that are not.
       assertThat(group.read(machine -> machine.rows(wide + " LIMIT 2500").size()).get())

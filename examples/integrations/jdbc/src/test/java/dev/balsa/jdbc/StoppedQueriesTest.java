@@ -34,7 +34,7 @@ class StoppedQueriesTest {
   static final String ENDLESS = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) ";
   private static final String NOTES =
       "CREATE TABLE notes (id INTEGER PRIMARY KEY, body VARCHAR(99))";
-  private static final QueryGuard.Limits NONE =
+  static final QueryGuard.Limits NONE =
       new QueryGuard.Limits(System::nanoTime, "", Duration.ZERO, 0);
 
   private static final List<String> PLAIN_READS =

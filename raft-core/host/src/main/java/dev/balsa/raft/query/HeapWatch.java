@@ -3,7 +3,10 @@ package dev.balsa.raft.query;
 
 import java.lang.ref.SoftReference;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -27,25 +30,46 @@ public final class HeapWatch {
   /** With its header, a chunk divides a region of G1 evenly. */
   private static final int CHUNK_BYTES = (32 << 10) - 16;
 
+  /**
+   * A query that reads rows notices at once that the reserve is gone. The rest is for GC pauses.
+   */
+  private static final long SUSPECT_WAIT_MILLIS = 2000;
+
   // Changed under the lock of the class.
   private static volatile SoftReference<List<byte[]>> reserve = new SoftReference<>(List.of());
-  private static int holders;
+  private static final Set<HeapWatch> HOLDERS = new HashSet<>();
+
+  /** Whether a holder has ended since the reserve was freed. Its rows still count as used. */
+  private static boolean hasGarbage;
 
   private boolean holdsReserve;
   private long lastUsed = Long.MAX_VALUE;
   private long allocated;
+  private volatile long statementNanos;
+
+  /** Whether the heap is tight, so that each row needs a check. */
+  boolean holdsReserve() {
+    return holdsReserve;
+  }
+
+  void onStatement() {
+    if (holdsReserve) {
+      statementNanos = System.nanoTime();
+    }
+  }
 
   /** Whether the query must stop. Call it at least every few rows. */
   public boolean isExhausted() {
     if (holdsReserve) {
-      return reserve.get() == null && !tryRenew();
+      return reserve.get() == null && !tryRenew(this);
     }
     long used = used();
     allocated += Math.max(0, used - lastUsed);
     lastUsed = used;
     if (allocated > MUCH_BYTES && used > HEAP / 2) {
       holdsReserve = true;
-      hold();
+      onStatement();
+      hold(this);
     }
     return false;
   }
@@ -59,28 +83,48 @@ public final class HeapWatch {
   public void release() {
     if (holdsReserve) {
       holdsReserve = false;
-      unhold();
+      unhold(this);
     }
   }
 
-  private static synchronized void hold() {
-    if (holders++ == 0) {
+  private static synchronized void hold(HeapWatch watch) {
+    if (HOLDERS.isEmpty()) {
       reserve = allocateSoftly(RESERVE_BYTES);
     }
+    HOLDERS.add(watch);
   }
 
-  private static synchronized void unhold() {
-    if (--holders == 0) {
+  private static synchronized void unhold(HeapWatch watch) {
+    HOLDERS.remove(watch);
+    if (HOLDERS.isEmpty()) {
       reserve.clear();
     }
+    hasGarbage = !HOLDERS.isEmpty() && reserve.get() == null;
+    HeapWatch.class.notifyAll();
   }
 
   /** The JVM also clears soft references by age, or to drop an application's cache. */
-  private static synchronized boolean tryRenew() {
-    if (reserve.get() == null && used() < HEAP - 2 * RESERVE_BYTES) {
+  private static synchronized boolean tryRenew(HeapWatch watch) {
+    long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(SUSPECT_WAIT_MILLIS);
+    try {
+      // Of several queries, the one in the oldest statement has most likely filled the heap.
+      while (!mayHaveSpace()
+          && end - System.nanoTime() > 0
+          && HOLDERS.stream().anyMatch(other -> other.statementNanos - watch.statementNanos < 0)) {
+        TimeUnit.NANOSECONDS.timedWait(HeapWatch.class, end - System.nanoTime());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    if (reserve.get() == null && mayHaveSpace()) {
+      hasGarbage = false;
       reserve = allocateSoftly(RESERVE_BYTES);
     }
     return reserve.get() != null;
+  }
+
+  private static boolean mayHaveSpace() {
+    return hasGarbage || used() < HEAP - 2 * RESERVE_BYTES;
   }
 
   private static long used() {

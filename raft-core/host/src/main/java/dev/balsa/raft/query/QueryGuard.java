@@ -21,8 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class QueryGuard {
   /** The reason for {@link #stop} if a {@link HeapWatch} is exhausted. */
   public static final String OUT_OF_HEAP =
-      "its rows do not fit into the heap of %s MiB"
-          .formatted(Runtime.getRuntime().maxMemory() >> 20);
+      "the heap of %s MiB ran out while it read".formatted(Runtime.getRuntime().maxMemory() >> 20);
 
   /** A check costs about a third of a small row, and a point read gets none. */
   private static final int STEPS_PER_CHECK = 4;
@@ -112,7 +111,13 @@ public final class QueryGuard {
 
   /** Called for each small piece of work, such as a statement. Throws if the query must stop. */
   public void onStep() {
-    if (++steps % STEPS_PER_CHECK == 0 && !mustStop() && heap.isExhausted()) {
+    heap.onStatement();
+    check();
+  }
+
+  private void check() {
+    boolean isDue = ++steps % STEPS_PER_CHECK == 0 || heap.holdsReserve();
+    if (isDue && !mustStop() && heap.isExhausted()) {
       stop(OUT_OF_HEAP);
     }
     requireNotStopped();
@@ -123,7 +128,7 @@ public final class QueryGuard {
     if (++rows > limits.rows && limits.rows > 0) {
       stop("it fetched more than maxQueryRows=" + limits.rows + " rows");
     }
-    onStep();
+    check();
   }
 
   /** Limits what this codec writes. Not an inner one, whose bytes the outer one may compress. */
@@ -140,7 +145,7 @@ public final class QueryGuard {
           "its answer has at least %s bytes, over the server's maxMessageBytes=%s"
               .formatted(bytes, maxAnswerBytes));
     }
-    onStep();
+    check();
   }
 
   /** Throws if the heap has no space for an array of this size. */

@@ -181,7 +181,7 @@ final class ServerWatches {
     if (timeoutOf(watch).isZero()) {
       stuck.addQuery(node, read, /* needsLeader= */ true, () -> !running.containsKey(key));
     } else {
-      stuck.addWatch(node, read);
+      stuck.addWatch(node, read, () -> running.containsKey(key));
     }
   }
 

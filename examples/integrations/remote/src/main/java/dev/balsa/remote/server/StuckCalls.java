@@ -101,13 +101,13 @@ final class StuckCalls {
   }
 
   /** Adds a read that waits for a change. */
-  void addWatch(RaftNode<?> node, CompletableFuture<?> read) {
+  void addWatch(RaftNode<?> node, CompletableFuture<?> read, BooleanSupplier isRunning) {
     add(
         read,
         () -> {
           if (lacksLeader(node)) {
             read.completeExceptionally(noLeader(node));
-          } else if (isBehind(node)) {
+          } else if (isBehind(node) && !isRunning.getAsBoolean()) {
             read.completeExceptionally(behind(node));
           }
         });
