@@ -2,6 +2,7 @@
 package dev.balsa.jdbc;
 
 import dev.balsa.raft.query.QueryGuard;
+import java.io.File;
 import java.sql.SQLException;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -24,8 +25,10 @@ final class GuardedStatements {
   private int running;
   private boolean wasStopped;
 
-  GuardedStatements(SqlDatabase database, Sql sql) throws SQLException {
-    interrupter = database.isH2() ? new H2Interrupter(sql) : SqliteInterrupter.on(database, sql);
+  /** {@code growing} is the directory of a WAL that grows while these statements run, if any. */
+  GuardedStatements(SqlDatabase database, Sql sql, @Nullable File growing) throws SQLException {
+    interrupter =
+        database.isH2() ? new H2Interrupter(sql) : SqliteInterrupter.on(database, sql, growing);
   }
 
   boolean isIdle() {

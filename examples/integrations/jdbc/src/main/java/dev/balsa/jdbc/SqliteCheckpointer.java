@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.raft.model.Refusal;
+import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.TransientStorageException;
 import java.io.IOException;
@@ -12,6 +14,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -22,10 +25,14 @@ import org.sqlite.SQLiteException;
  * Copies pages from SQLite's WAL into a large file on another thread, so that commits do not wait
  * for that. A small file keeps SQLite's automatic checkpoints, which are short there.
  *
- * <p>SQLite restarts the WAL only if no page is left to copy when a transaction begins, so a busy
- * writer must copy the last ones itself. Once the WAL has reached its target size, each transaction
- * ends with the background checkpoint that ran beside it, until few pages are left. At twice that
- * size the writer waits.
+ * <p>SQLite restarts the WAL only if no page is left to copy when a transaction begins. So once the
+ * WAL has reached its target size, each transaction ends with the round of copying that ran beside
+ * it, until few pages are left. The writer then waits briefly for a last round. Only such a round
+ * syncs the file; if that takes long, the writer goes on, and tries again later.
+ *
+ * <p>A reader holds the copying back. Its backlog is copied in the same way once it has ended. The
+ * writer waits without a limit only if it outpaces the copying: at twice the target size, or twice
+ * the backlog.
  *
  * <p><b>Threads.</b> The writer's, apart from {@link #copy}.
  */
@@ -42,11 +49,22 @@ final class SqliteCheckpointer implements AutoCloseable {
   /** Earlier versions can lose commits if a second connection checkpoints: the WAL-reset bug. */
   private static final int[] FIRST_SAFE_VERSION = {3, 51, 3};
 
+  /** The writer's wait for a last round. It is well below the 0.5 s that a write may take. */
+  private static final long LAST_ROUND_MILLIS = 150;
+
+  /** The time between two attempts that cannot finish, so that commands get most of it. */
+  private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
+
+  /** Beyond this size of the WAL, no report begins until it has been copied. */
+  private static final long MAX_BYTES_FOR_REPORTS = 4 * MAX_TARGET_BYTES;
+
   private static final Executor THREADS = newThreads();
 
   private final Sql writer;
   private final Path file;
   private final Consumer<IOException> onFailure;
+  private final BooleanSupplier hasReports;
+
   private boolean isUnsupported;
 
   /** Null while SQLite checkpoints by itself. */
@@ -57,9 +75,25 @@ final class SqliteCheckpointer implements AutoCloseable {
   private CompletableFuture<?> running = CompletableFuture.completedFuture(null);
   private volatile @Nullable IOException failure;
 
+  private long retryNanos = System.nanoTime();
+
+  /** What has kept the last round from the end of the WAL. */
+  private volatile Holder holder = Holder.NONE;
+
+  /** The length of the WAL when a reader last held it back; 0 if none has since its restart. */
+  private volatile long backlogPages;
+
+  private enum Holder {
+    NONE,
+    REPORT,
+    OTHER_READER
+  }
+
   private record Pages(long written, long copied) {}
 
-  SqliteCheckpointer(Sql writer, Path file, Consumer<IOException> onFailure) {
+  SqliteCheckpointer(
+      Sql writer, Path file, Consumer<IOException> onFailure, BooleanSupplier hasReports) {
+    this.hasReports = hasReports;
     this.writer = writer;
     this.file = file;
     this.onFailure = onFailure;
@@ -98,33 +132,96 @@ final class SqliteCheckpointer implements AutoCloseable {
    * of deleted rows back to the file system.
    */
   void afterCommit() throws SQLException {
-    if (SqliteSpace.reclaim(writer)) {
+    boolean hasReclaimed = SqliteSpace.reclaim(writer);
+    if (hasReclaimed && backlogPages == 0) {
       // SQLite would skip this checkpoint beside another, and an idle group starts no later one.
       running.join();
       writer.execute("PRAGMA wal_checkpoint(PASSIVE)");
     }
     long fileBytes = file.toFile().length();
-    if (background == null && !isUnsupported && fileBytes >= MIN_FILE_BYTES) {
+    // Beside a reader, only the WAL grows.
+    if (background == null
+        && !isUnsupported
+        && Math.max(fileBytes, SqliteSpace.sibling(file, "-wal").toFile().length())
+            >= MIN_FILE_BYTES) {
       start();
     }
-    Sql connection = background;
-    if (connection == null) {
+    if (background == null) {
       return;
     }
-    Pages pages = checkpoint(writer, "NOOP");
-    long target = Math.min(MAX_TARGET_BYTES, Math.max(MIN_FILE_BYTES, fileBytes)) / pageBytes;
-    boolean areFewLeft = pages.written - pages.copied < FEW_PAGES;
-    isDraining = pages.written >= target;
-    if (pages.written >= 2 * target || (isDraining && areFewLeft && running.isDone())) {
-      isDraining = false;
-      running.join();
-      copy(writer);
-    } else if (!areFewLeft && running.isDone()) {
-      running = CompletableFuture.runAsync(() -> copy(connection), THREADS);
+    advance(Math.min(MAX_TARGET_BYTES, Math.max(MIN_FILE_BYTES, fileBytes)) / pageBytes);
+    if (hasReclaimed && backlogPages > 0) {
+      maybeStartRound();
     }
     // Nothing bounds the WAL any more, so the connection must not go on.
     if (failure != null) {
       throw new SQLException(failure.getMessage(), failure);
+    }
+  }
+
+  private void advance(long targetPages) throws SQLException {
+    Pages pages = checkpoint(writer, "NOOP");
+    if (pages.written < backlogPages) {
+      backlogPages = 0;
+    }
+    boolean isRetryDue = System.nanoTime() - retryNanos >= 0;
+    isDraining = pages.written >= targetPages && holder == Holder.NONE && isRetryDue;
+    if (pages.written >= 2 * Math.max(targetPages, backlogPages)) {
+      isDraining = false;
+      running.join();
+      maybeStartRound();
+      running.join();
+    } else if (holder != Holder.NONE) {
+      if (isRetryDue) {
+        retryNanos = System.nanoTime() + RETRY_NANOS;
+        maybeStartRound();
+      }
+    } else if (pages.written - pages.copied >= FEW_PAGES) {
+      maybeStartRound();
+    } else if (isDraining && running.isDone()) {
+      isDraining = false;
+      awaitLastRound();
+    }
+  }
+
+  private void awaitLastRound() {
+    maybeStartRound();
+    running
+        .thenApply(done -> true)
+        .completeOnTimeout(false, LAST_ROUND_MILLIS, TimeUnit.MILLISECONDS)
+        .join();
+    retryNanos = System.nanoTime() + RETRY_NANOS;
+  }
+
+  private void maybeStartRound() {
+    Sql connection = background;
+    if (connection != null && running.isDone()) {
+      Holder suspect = hasReports.getAsBoolean() ? Holder.REPORT : Holder.OTHER_READER;
+      running = CompletableFuture.runAsync(() -> copy(connection, suspect), THREADS);
+    }
+  }
+
+  /**
+   * Refuses a report while the WAL is long. Reports that overlap or follow each other at once would
+   * keep it from ever restarting, until the disk is full. Beside another reader, refusing is no
+   * help. The writer must have just committed.
+   */
+  void beforeReport() throws SQLException {
+    if (background == null
+        || SqliteSpace.sibling(file, "-wal").toFile().length() <= MAX_BYTES_FOR_REPORTS) {
+      return;
+    }
+
+    Pages pages = checkpoint(writer, "NOOP");
+    long bytes = pages.written * pageBytes;
+    if (bytes > MAX_BYTES_FOR_REPORTS
+        && pages.copied < pages.written
+        && holder != Holder.OTHER_READER) {
+      maybeStartRound(); // an idle group has no commit that would
+      String why =
+          "SQLite's WAL has grown to %s MiB beside earlier readers, and reports begin only up to %s MiB; retry after it has been copied"
+              .formatted(bytes >> 20, MAX_BYTES_FOR_REPORTS >> 20);
+      throw new RefusedException(new Refusal(Refusal.Reason.OVERLOADED, 0, why));
     }
   }
 
@@ -142,10 +239,15 @@ final class SqliteCheckpointer implements AutoCloseable {
     }
   }
 
-  private void copy(Sql connection) {
+  private void copy(Sql connection, Holder suspect) {
     try {
       if (failure == null) {
-        var unused = checkpoint(connection, "PASSIVE");
+        Pages pages = checkpoint(connection, "PASSIVE");
+        boolean isHeld = pages.copied < pages.written;
+        if (isHeld) {
+          backlogPages = pages.written;
+        }
+        holder = isHeld ? suspect : Holder.NONE;
       }
     } catch (SQLException | RuntimeException e) {
       IOException fault = faultOf(file, e);

@@ -3,7 +3,9 @@ package dev.balsa.jdbc;
 
 import dev.balsa.raft.query.QueryGuard;
 import java.io.File;
+import java.lang.ref.WeakReference;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
@@ -36,32 +38,35 @@ final class SqliteInterrupter extends ProgressHandler implements Interrupter {
 
   private final SqlDatabase database;
   private final Sql sql;
-  private final File temporary;
+  private final List<File> disks;
   private @Nullable QueryGuard guard;
 
-  /** The free bytes that the statement must leave; negative until the first check. */
-  private long diskMargin;
+  /** By disk: the free bytes that the query {@code measured} must leave. */
+  private final long[] margins;
+
+  /** Weak, because a guard refers to its answer. */
+  private @Nullable WeakReference<QueryGuard> measured;
 
   private long checkedNanos = System.nanoTime();
 
-  private SqliteInterrupter(SqlDatabase database, Sql sql) throws SQLException {
+  private SqliteInterrupter(SqlDatabase database, Sql sql, @Nullable File growing)
+      throws SQLException {
     this.database = database;
     this.sql = sql;
-    this.temporary = SqliteLibrary.temporaryDirectory(sql);
+    File temporary = SqliteLibrary.temporaryDirectory(sql);
+    this.disks = growing == null ? List.of(temporary) : List.of(temporary, growing);
+    this.margins = new long[disks.size()];
   }
 
   /** The handler stays installed, because setting it costs a fifth of a point read. */
-  static Interrupter on(SqlDatabase database, Sql sql) throws SQLException {
-    SqliteInterrupter handler = new SqliteInterrupter(database, sql);
+  static Interrupter on(SqlDatabase database, Sql sql, @Nullable File growing) throws SQLException {
+    SqliteInterrupter handler = new SqliteInterrupter(database, sql, growing);
     setHandler(sql.connection(), INSTRUCTIONS, handler);
     return handler;
   }
 
   @Override
   public void watch(@Nullable QueryGuard next) {
-    if (guard == null) {
-      diskMargin = -1;
-    }
     guard = next;
   }
 
@@ -81,12 +86,15 @@ final class SqliteInterrupter extends ProgressHandler implements Interrupter {
 
   /** The margin is relative, so that a query that needs no space still runs on a full disk. */
   private void checkDisk(QueryGuard query) {
-    long free = temporary.getUsableSpace();
-    if (diskMargin < 0) {
-      diskMargin = Math.min(MAX_DISK_MARGIN, free / 5);
-    } else if (free < diskMargin) {
-      query.stop("it has left only %s bytes free on the disk".formatted(free));
+    for (int i = 0; i < margins.length; i++) {
+      long free = disks.get(i).getUsableSpace(); // also 0 for a directory that was deleted
+      if (measured == null || !measured.refersTo(query)) {
+        margins[i] = Math.min(MAX_DISK_MARGIN, free / 5);
+      } else if (free < margins[i] && disks.get(i).exists()) {
+        query.stop("it has left only %s bytes free on the disk".formatted(free));
+      }
     }
+    measured = new WeakReference<>(query);
   }
 
   @Override

@@ -2,15 +2,18 @@
 package dev.balsa.jdbc;
 
 import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.TransientStorageException;
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -18,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.sqlite.SQLiteConnection;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
 
@@ -85,7 +89,7 @@ class SqliteCheckpointerTest {
     Path file = directory.resolve("state.sqlite");
     CompletableFuture<IOException> reported = new CompletableFuture<>();
     try (Sql sql = SqlDatabase.sqlite().connect(file);
-        var checkpointer = new SqliteCheckpointer(sql, file, reported::complete)) {
+        var checkpointer = new SqliteCheckpointer(sql, file, reported::complete, () -> false)) {
       sql.execute(TABLE);
       sql.execute("INSERT INTO t VALUES (1, 1, zeroblob(17000000))");
       sql.commit();
@@ -118,5 +122,42 @@ class SqliteCheckpointerTest {
   @CsvSource({"3.49.1,false", "3.51.2,false", "3.51.3,true", "3.53.4,true", "3.100.0,true"})
   void onlyVersionsWithoutTheWalResetBugUseASecondConnection(String version, boolean isSafe) {
     assertThat(SqliteCheckpointer.isSafeIn(version)).isEqualTo(isSafe);
+  }
+
+  @Test
+  @Tag("slow")
+  void commitsGoOnWhileTheBacklogOfAReaderIsNotCopied() throws Exception {
+    Path file = directory.resolve("state.sqlite");
+    try (Sql sql = SqlDatabase.sqlite().connect(file);
+        var checkpointer = new SqliteCheckpointer(sql, file, failure -> {}, () -> false)) {
+      sql.execute(TABLE);
+      sql.commit();
+      Callable<Long> commit =
+          () -> {
+            sql.commit();
+            checkpointer.afterCommit();
+            return Files.size(file);
+          };
+      try (Sql reader = SqlDatabase.sqlite().connect(file)) {
+        assertThat(reader.strings("SELECT id FROM t")).isEmpty();
+        for (int id = 0; id < 41; id++) {
+          sql.update(WRITE, id, id, "a");
+          commit.call();
+        }
+      }
+      // The driver locks a connection for each statement, so this holds up the background rounds.
+      Field background = SqliteCheckpointer.class.getDeclaredField("background");
+      background.setAccessible(true);
+      synchronized (
+          ((Sql) background.get(checkpointer))
+              .connection()
+              .unwrap(SQLiteConnection.class)
+              .getDatabase()) {
+        long before = Files.size(file);
+        sql.execute("INSERT INTO t VALUES (99, 0, 0)");
+        assertThat(commit.call()).isEqualTo(before);
+      }
+      await(() -> commit.call() > 40_000_000);
+    }
   }
 }

@@ -8,6 +8,7 @@ import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.query.QueryGuard;
 import dev.balsa.raft.query.QueryStoppedException;
 import dev.balsa.raft.service.RejectedException;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -209,6 +211,32 @@ class StoppedQueriesTest {
       assertThat(read(replica, 0, () -> replica.rows(count, 1L << 50)))
           .isInstanceOf(QueryStoppedException.class);
       assertThat(replica.select(count, 10_000)).isEqualTo("5000");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"10,true", "0,false"})
+  void onlyAQueryBesideWhichTheDiskFillsIsStopped(long bytesPerCheck, boolean isStopped)
+      throws SQLException {
+    AtomicLong free = new AtomicLong(100);
+    @SuppressWarnings("serial")
+    File disk =
+        new File(root.toString()) {
+          @Override
+          public long getUsableSpace() {
+            return free.getAndAdd(-bytesPerCheck);
+          }
+        };
+    try (Sql sql = SqliteSchemaCopy.newDatabase()) {
+      var statements = new GuardedStatements(SqlDatabase.sqlite(), sql, disk);
+      var limits =
+          new QueryGuard.Limits(
+              System::nanoTime, "limit", Duration.ofMillis(isStopped ? 0 : 200), 0);
+      QueryGuard guard = new QueryGuard(limits, String.class, () -> false);
+      assertThatThrownBy(
+              () ->
+                  statements.run(guard, false, () -> sql.strings(ENDLESS + "SELECT max(i) FROM n")))
+          .hasMessageContaining(isStopped ? "only 10 bytes free" : "limit=200 ms");
     }
   }
 }

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
+import dev.balsa.raft.spi.Report;
+import dev.balsa.remote.server.ReportHandler;
+import java.util.Objects;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -22,4 +26,25 @@ public interface QueryHandler<M, Q, A> {
    * a {@code RejectedException}.
    */
   @Nullable A answer(M machine, Q query) throws Exception;
+
+  /** Gives a method reference the type of a handler, so that {@link #withReport} can follow. */
+  static <M, Q, A> QueryHandler<M, Q, A> of(QueryHandler<M, Q, A> handler) {
+    return Objects.requireNonNull(handler, "handler");
+  }
+
+  /**
+   * Returns a handler that answers the queries of one type with a report, which the port runs
+   * beside the commands. Its {@link #answer} runs that report as an ordinary query, as for a watch
+   * or a test. So pass the handler itself to the server, and no lambda that calls it.
+   *
+   * @param report called inside a read, on the apply thread
+   */
+  default <T extends Q> QueryHandler<M, Q, A> withReport(
+      Class<T> type, BiFunction<M, T, Report<? extends A>> report) {
+    Objects.requireNonNull(report, "report");
+    return new ReportHandler<>(
+        this,
+        Objects.requireNonNull(type, "type"),
+        (machine, query) -> report.apply(machine, type.cast(query)));
+  }
 }

@@ -245,6 +245,7 @@ record BalsaProperties(
    * @param slowThreshold Time in one command or query from which it is logged.
    * @param maxQueryTime Time after which a query fails; 0 for no limit.
    * @param maxQueryRows Most rows that a query may fetch; 0 for no limit.
+   * @param maxReportTime Time after which a report fails; 0 for no limit.
    * @param automaticSkipsPerMinute How many commands for which apply has thrown on every member a
    *     group may skip by itself in any minute; 0 to halt instead.
    */
@@ -272,6 +273,7 @@ record BalsaProperties(
       @DefaultValue("100ms") Duration slowThreshold,
       @DefaultValue("0s") Duration maxQueryTime,
       @DefaultValue("0") long maxQueryRows,
+      @DefaultValue("5m") Duration maxReportTime,
       @DefaultValue("0") int automaticSkipsPerMinute) {}
 
   /**

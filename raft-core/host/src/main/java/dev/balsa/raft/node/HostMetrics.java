@@ -158,6 +158,9 @@ public final class HostMetrics {
   /** Latency of served calls, without waiting reads, in nanoseconds. */
   public final Histogram callNanos;
 
+  /** The time that each report has run beside the commands, in nanoseconds. */
+  public final Histogram reportNanos;
+
   /** Commands appended here as leader. */
   public final Counter proposalsAppended;
 
@@ -340,6 +343,7 @@ public final class HostMetrics {
     queriesServed = new Counter(meters.queriesServed);
     queryExceptions = new Counter(meters.queryExceptions);
     callNanos = new Histogram(meters.callNanos);
+    reportNanos = new Histogram(meters.reportNanos);
     proposalsAppended = new Counter(meters.proposalsAppended);
     proposalsForwarded = new Counter(meters.proposalsForwarded);
     proposalsShed = new Counter(meters.proposalsShed);

@@ -151,11 +151,13 @@ public record NodeOptions(
   private static final Extra<Duration> MAX_QUERY_TIME =
       new Extra<>("maxQueryTime", Duration.class, Duration.ZERO);
   private static final Extra<Long> MAX_QUERY_ROWS = new Extra<>("maxQueryRows", Long.class, 0L);
+  private static final Extra<Duration> MAX_REPORT_TIME =
+      new Extra<>("maxReportTime", Duration.class, Duration.ofMinutes(5));
   private static final Extra<CallTracer> TRACER = new Extra<>("tracer", CallTracer.class, null);
 
   /** A new option gets a constant here, a method that reads it, and one in the builder. */
   private static final List<Extra<?>> EXTRAS =
-      List.of(SLOW_THRESHOLD, MAX_QUERY_TIME, MAX_QUERY_ROWS, TRACER);
+      List.of(SLOW_THRESHOLD, MAX_QUERY_TIME, MAX_QUERY_ROWS, MAX_REPORT_TIME, TRACER);
 
   private static final String NO_LEADER_ZONE = "none";
   private static final int MAX_SKIPS_PER_MINUTE = 1_000;
@@ -237,6 +239,7 @@ public record NodeOptions(
         "slowThreshold",
         "slowThreshold must be 1 ms to 365 days (slowThreshold=" + slow + ")");
     requireTimeLimit(MAX_QUERY_TIME.name, MAX_QUERY_TIME.in(extras));
+    requireTimeLimit(MAX_REPORT_TIME.name, MAX_REPORT_TIME.in(extras));
     long rows = MAX_QUERY_ROWS.in(extras);
     require(
         rows >= 0,
@@ -296,6 +299,14 @@ public record NodeOptions(
    */
   public long maxQueryRows() {
     return MAX_QUERY_ROWS.in(extras);
+  }
+
+  /**
+   * The time after which a {@linkplain RaftNode#report report} fails with {@code QUERY_FAILED},
+   * including its wait for a thread. Up to 365 days, or zero for no limit; default 5 minutes.
+   */
+  public Duration maxReportTime() {
+    return MAX_REPORT_TIME.in(extras);
   }
 
   /** What records a span for each typed command and each query of this host. Default none. */
@@ -950,6 +961,12 @@ public record NodeOptions(
     /** See {@link NodeOptions#maxQueryRows()}. */
     public Builder maxQueryRows(long maxQueryRows) {
       extras.put(MAX_QUERY_ROWS.name, maxQueryRows);
+      return this;
+    }
+
+    /** See {@link NodeOptions#maxReportTime()}. */
+    public Builder maxReportTime(Duration maxReportTime) {
+      extras.put(MAX_REPORT_TIME.name, maxReportTime);
       return this;
     }
 

@@ -46,6 +46,7 @@ public final class HeapWatch {
   private long lastUsed = Long.MAX_VALUE;
   private long allocated;
   private volatile long statementNanos;
+  private volatile long checkedNanos;
 
   /** Whether the heap is tight, so that each row needs a check. */
   boolean holdsReserve() {
@@ -61,7 +62,9 @@ public final class HeapWatch {
   /** Whether the query must stop. Call it at least every few rows. */
   public boolean isExhausted() {
     if (holdsReserve) {
-      return reserve.get() == null && !tryRenew(this);
+      boolean isExhausted = reserve.get() == null && !tryRenew(this);
+      checkedNanos = System.nanoTime();
+      return isExhausted;
     }
     long used = used();
     allocated += Math.max(0, used - lastUsed);
@@ -69,6 +72,7 @@ public final class HeapWatch {
     if (allocated > MUCH_BYTES && used > HEAP / 2) {
       holdsReserve = true;
       onStatement();
+      checkedNanos = statementNanos;
       hold(this);
     }
     return false;
@@ -110,7 +114,7 @@ public final class HeapWatch {
       // Of several queries, the one in the oldest statement has most likely filled the heap.
       while (!mayHaveSpace()
           && end - System.nanoTime() > 0
-          && HOLDERS.stream().anyMatch(other -> other.statementNanos - watch.statementNanos < 0)) {
+          && HOLDERS.stream().anyMatch(watch::suspects)) {
         TimeUnit.NANOSECONDS.timedWait(HeapWatch.class, end - System.nanoTime());
       }
     } catch (InterruptedException e) {
@@ -121,6 +125,12 @@ public final class HeapWatch {
       reserve = allocateSoftly(RESERVE_BYTES);
     }
     return reserve.get() != null;
+  }
+
+  /** One that has long returned no row is busy inside its database, and allocates nothing. */
+  private boolean suspects(HeapWatch other) {
+    return other.statementNanos - statementNanos < 0
+        && checkedNanos - other.checkedNanos < TimeUnit.MILLISECONDS.toNanos(SUSPECT_WAIT_MILLIS);
   }
 
   private static boolean mayHaveSpace() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.query.ReportScope;
 import java.time.Instant;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
@@ -31,6 +32,7 @@ public interface Timed {
    * @throws IllegalStateException in {@code importState}
    */
   default Instant now() {
+    ReportScope.requireOutside();
     var control = Control.of(this);
     // Each member imports a snapshot of another time, so the replicas would differ.
     if (control.isImporting) {

@@ -4,6 +4,7 @@ package dev.balsa.raft.service;
 import dev.balsa.raft.health.Calls;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.spi.Report;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -171,6 +172,17 @@ public final class TypedGroup<C, R, M extends TypedMachine<C, R>> {
   public <T extends @Nullable Object> CompletableFuture<T> readAtLeast(
       long index, Function<M, T> query) {
     return node.readAtLeast(index, onMachine(query));
+  }
+
+  /** As {@link #read}, but commands go on while it runs; see {@link RaftNode#report}. */
+  public <T extends @Nullable Object> CompletableFuture<T> report(Function<M, Report<T>> query) {
+    return node.report(onMachine(query));
+  }
+
+  /** As {@link #report}, on the state that {@link #readAtLeast} would see. */
+  public <T extends @Nullable Object> CompletableFuture<T> reportAtLeast(
+      long index, Function<M, Report<T>> query) {
+    return node.reportAtLeast(index, onMachine(query));
   }
 
   /**

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.query.ReportScope;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
@@ -20,6 +21,7 @@ public interface Versioned {
    * or a query, and do not override it.
    */
   default int version() {
+    ReportScope.requireOutside();
     return Control.of(this).appliedVersion;
   }
 

@@ -21,6 +21,7 @@ import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.MigrationControl;
+import dev.balsa.raft.spi.Report;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.io.InputStream;
@@ -171,6 +172,13 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
   public <T extends @Nullable Object> CompletableFuture<T> read(long shard, Function<M, T> query) {
     return lookup.read(
         shard, replica -> replica.node().read(new OnMachine<>(replica.machine(), query)));
+  }
+
+  /** As {@link #read}, but commands go on while it runs; see {@link RaftNode#report}. */
+  public <T extends @Nullable Object> CompletableFuture<T> report(
+      long shard, Function<M, Report<T>> query) {
+    return lookup.read(
+        shard, replica -> replica.node().report(new OnMachine<>(replica.machine(), query)));
   }
 
   /**

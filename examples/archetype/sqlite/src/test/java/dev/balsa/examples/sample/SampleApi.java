@@ -52,6 +52,9 @@ public interface SampleApi {
   /** Code: unknown-reservation. */
   record GetReservation(long reservationId) implements Query, Returns<Query, Reservation> {}
 
+  /** Sums up all items. It is a report, so commands go on meanwhile. */
+  record GetTotals() implements Query, Returns<Query, Totals> {}
+
   /** What commands and queries return. Wrap a number or a list in a record, too. */
   sealed interface Result {}
 
@@ -63,6 +66,8 @@ public interface SampleApi {
   }
 
   record StockPage(List<Stock> stocks) implements Result {}
+
+  record Totals(long items, long onHand, long reserved) implements Result {}
 
   record Reservation(long reservationId, String item, long quantity) implements Result {}
 }

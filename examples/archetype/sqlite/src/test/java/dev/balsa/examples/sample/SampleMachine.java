@@ -10,6 +10,7 @@ import dev.balsa.examples.sample.SampleApi.Cancel;
 import dev.balsa.examples.sample.SampleApi.Command;
 import dev.balsa.examples.sample.SampleApi.GetReservation;
 import dev.balsa.examples.sample.SampleApi.GetStock;
+import dev.balsa.examples.sample.SampleApi.GetTotals;
 import dev.balsa.examples.sample.SampleApi.ListStock;
 import dev.balsa.examples.sample.SampleApi.Query;
 import dev.balsa.examples.sample.SampleApi.Reservation;
@@ -19,12 +20,15 @@ import dev.balsa.examples.sample.SampleApi.Result;
 import dev.balsa.examples.sample.SampleApi.Ship;
 import dev.balsa.examples.sample.SampleApi.Stock;
 import dev.balsa.examples.sample.SampleApi.StockPage;
+import dev.balsa.examples.sample.SampleApi.Totals;
 import dev.balsa.jdbc.JdbcMachine;
 import dev.balsa.jdbc.MigrationFiles;
 import dev.balsa.jdbc.SqlDatabase;
 import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.Versioned;
+import dev.balsa.raft.spi.Report;
+import dev.balsa.remote.QueryHandler;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
@@ -44,6 +48,10 @@ import java.util.List;
  * <p>Balsa makes one call at a time, so the methods need no locks.
  */
 final class SampleMachine extends JdbcMachine<Command, Result> implements Versioned {
+  /** Answers all queries. Mark one that reads many rows as a report, or commands wait for it. */
+  static final QueryHandler<SampleMachine, Query, Result> QUERIES =
+      QueryHandler.of(SampleMachine::answer).withReport(GetTotals.class, SampleMachine::totals);
+
   private static final MigrationFiles SQL_FILES =
       MigrationFiles.load(SampleMachine.class, "db/migration");
 
@@ -96,6 +104,16 @@ final class SampleMachine extends JdbcMachine<Command, Result> implements Versio
       return reservation(get.reservationId());
     }
     throw new IllegalStateException("answer has no branch for " + query);
+  }
+
+  /** Its lambda runs on another thread, so it uses only the reader. */
+  Report<Totals> totals(GetTotals query) {
+    String sums = "SELECT COUNT(*), SUM(on_hand), SUM(reserved) FROM stock";
+    return sqlReport(reader -> reader.queryFirst(sums, SampleMachine::toTotals).orElseThrow());
+  }
+
+  private static Totals toTotals(ResultSet row) throws SQLException {
+    return new Totals(row.getLong(1), row.getLong(2), row.getLong(3));
   }
 
   /** The simulation's invariant. It reads every row, so no command or query calls it. */

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import dev.balsa.examples.sample.SampleApi.Cancel;
 import dev.balsa.examples.sample.SampleApi.Command;
 import dev.balsa.examples.sample.SampleApi.GetReservation;
+import dev.balsa.examples.sample.SampleApi.GetTotals;
 import dev.balsa.examples.sample.SampleApi.ListStock;
 import dev.balsa.examples.sample.SampleApi.Reservation;
 import dev.balsa.examples.sample.SampleApi.Reserve;
@@ -17,6 +18,7 @@ import dev.balsa.examples.sample.SampleApi.Restock;
 import dev.balsa.examples.sample.SampleApi.Result;
 import dev.balsa.examples.sample.SampleApi.Ship;
 import dev.balsa.examples.sample.SampleApi.Stock;
+import dev.balsa.examples.sample.SampleApi.Totals;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.simulator.kit.TestMachine;
 import java.util.List;
@@ -82,5 +84,13 @@ class SampleMachineTest {
 
   private void assertRejected(String code, Command command) {
     assertEquals(code, assertThrows(RejectedException.class, () -> machine.apply(command)).code());
+  }
+
+  @Test
+  void theReportSumsAllItems() {
+    machine.call(new Restock("apple", 10));
+    machine.call(new Restock("pear", 5));
+    machine.call(new Reserve("apple", 3));
+    assertEquals(new Totals(2, 15, 3), machine.ask(SampleMachine.QUERIES::answer, new GetTotals()));
   }
 }

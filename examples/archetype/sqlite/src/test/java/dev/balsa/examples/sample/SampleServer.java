@@ -9,7 +9,7 @@ public final class SampleServer {
   private SampleServer() {}
 
   public static void main(String[] args) {
-    BalsaServer.of(SampleApi.PROTOCOL, new SampleMachine(), SampleMachine::answer)
+    BalsaServer.of(SampleApi.PROTOCOL, new SampleMachine(), SampleMachine.QUERIES)
         // Commands wait while a query runs, so a query that lacks its LIMIT or index must fail.
         // These are not in a properties file, which an older release must be able to read.
         .defaults(Map.of("node.max-query-time", "1s", "node.max-query-rows", 100_000))

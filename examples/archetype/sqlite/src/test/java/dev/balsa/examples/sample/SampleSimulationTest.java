@@ -29,7 +29,7 @@ class SampleSimulationTest {
   /** The simulator knows no business rules, so state each as an invariant. */
   private static TypedSimulation<Command, Result, SampleMachine> simulation() {
     return Simulation.of(SampleMachine::new, SampleApi.PROTOCOL.commands())
-        .queries(SampleMachine::answer, SampleApi.PROTOCOL.queries())
+        .queries(SampleMachine.QUERIES::answer, SampleApi.PROTOCOL.queries())
         .invariant(
             "reserved is the sum of the reservations, and at most the units on hand",
             SampleMachine::areReservationsConsistent)

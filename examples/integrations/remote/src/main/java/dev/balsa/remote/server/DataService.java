@@ -497,6 +497,11 @@ final class DataService extends DataGrpc.DataImplBase {
     }
 
     @Override
+    public boolean isPortClosing() {
+      return inFlight.isClosed();
+    }
+
+    @Override
     public void put(byte[] encoded) {
       if (encoded.length > maxMessageBytes) {
         fail(Failures.tooLarge("result", encoded.length, maxMessageBytes));

@@ -28,7 +28,7 @@ final class InFlight {
       throw isOver
           ? new RequestRefusedException(
               "OVERLOADED", "the server has maxRequests=" + maxRequests + " in flight; back off")
-          : new RequestRefusedException("STOPPED", "the server is closing; use another host");
+          : RequestRefusedException.closing();
     }
   }
 

@@ -28,6 +28,10 @@ final class RequestRefusedException extends RaftException {
     this.code = code;
   }
 
+  static RequestRefusedException closing() {
+    return new RequestRefusedException("STOPPED", "the server is closing; use another host");
+  }
+
   /** For what a query has thrown. A rejection keeps its code. */
   static RequestRefusedException ofQuery(Throwable thrown) {
     String code =

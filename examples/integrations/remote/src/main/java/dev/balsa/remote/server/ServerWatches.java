@@ -127,7 +127,7 @@ final class ServerWatches {
   private synchronized void register(
       MeteredCall<?, ?> call, long id, long bytes, CompletableFuture<Outcome> outcome) {
     if (isClosed) {
-      throw closing();
+      throw RequestRefusedException.closing();
     }
     if (parked.getOrDefault(call, Map.of()).containsKey(id)) {
       throw new RequestRefusedException(
@@ -273,10 +273,6 @@ final class ServerWatches {
       isClosed = true;
       parked.values().forEach(ofCall -> outcomes.addAll(ofCall.values()));
     }
-    outcomes.forEach(outcome -> outcome.completeExceptionally(closing()));
-  }
-
-  private static RequestRefusedException closing() {
-    return new RequestRefusedException("STOPPED", "the server is closing; use another host");
+    outcomes.forEach(outcome -> outcome.completeExceptionally(RequestRefusedException.closing()));
   }
 }

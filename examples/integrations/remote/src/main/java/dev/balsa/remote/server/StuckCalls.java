@@ -100,6 +100,17 @@ final class StuckCalls {
         });
   }
 
+  /** A port that closes waits for its other calls, but a report can take minutes. */
+  void addReport(CompletableFuture<?> report, BooleanSupplier isPortClosing) {
+    add(
+        report,
+        () -> {
+          if (isPortClosing.getAsBoolean()) {
+            report.completeExceptionally(RequestRefusedException.closing());
+          }
+        });
+  }
+
   /** Adds a read that waits for a change. */
   void addWatch(RaftNode<?> node, CompletableFuture<?> read, BooleanSupplier isRunning) {
     add(

@@ -15,6 +15,7 @@ import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.spi.Report;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.remote.Protocol;
 import dev.balsa.remote.QueryHandler;
@@ -83,6 +84,8 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
 
     int maxBytes();
 
+    boolean isPortClosing();
+
     void put(byte[] encoded);
 
     void fail(String problem);
@@ -95,13 +98,13 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
    * A read that can be withdrawn until it begins. It stays in the replica's queue after that, but
    * is no longer charged, so it must neither keep its query nor produce an answer.
    */
-  private static final class QueuedRead implements Calls.Uncounted<Reply>, Calls.Wrapper {
+  private static final class QueuedRead<T> implements Calls.Uncounted<T>, Calls.Wrapper {
     private final Class<?> type;
-    private final AtomicReference<@Nullable Supplier<Reply>> pending;
+    private final AtomicReference<@Nullable Supplier<T>> pending;
 
     private volatile @Nullable Source source;
 
-    QueuedRead(Class<?> type, Source source, Supplier<Reply> read) {
+    QueuedRead(Class<?> type, Source source, Supplier<T> read) {
       this.source = source;
       this.type = type;
       this.pending = new AtomicReference<>(read);
@@ -127,8 +130,8 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
     }
 
     @Override
-    public Reply get() {
-      Supplier<Reply> read = pending.getAndSet(null);
+    public T get() {
+      Supplier<T> read = pending.getAndSet(null);
       if (read == null) {
         throw new CancellationException();
       }
@@ -285,6 +288,13 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
     Q query = queries.decode(request.getQuery(), "QUERY_FAILED");
     Class<?> type = Calls.typeOf(query);
     output.onDecoded(type, request);
+    ReportHandler<M, Q, A> marked = ReportHandler.find(handler, query);
+    if (marked != null) {
+      var queued =
+          new QueuedRead<>(
+              type, output, () -> beginReport(marked, replica, query, version, output));
+      return report(replica.node(), request, queued, output, stuck);
+    }
     Supplier<Reply> read =
         () -> {
           output.beforeQuery();
@@ -304,13 +314,50 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
             output.afterQuery(type, System.nanoTime() - startNanos);
           }
         };
-    QueuedRead queued = new QueuedRead(type, output, read);
+    QueuedRead<Reply> queued = new QueuedRead<>(type, output, read);
     CompletableFuture<Reply> reply =
         request.hasMinIndex()
             ? replica.node().readAtLeast(request.getMinIndex(), queued)
             : replica.node().read(queued);
     stuck.addQuery(replica.node(), reply, !request.hasMinIndex(), queued::tryWithdraw);
     return reply;
+  }
+
+  private Report<Optional<byte[]>> beginReport(
+      ReportHandler<M, Q, A> marked,
+      Shards.Replica<R, M> replica,
+      Q query,
+      int version,
+      Output output) {
+    output.beforeQuery();
+    RaftNode<?> node = replica.node();
+    try {
+      return new EncodedReport<A>(
+          marked.report().apply(replica.machine(), query),
+          run -> Optional.ofNullable(answer(node, run::get, version, output.maxBytes())));
+    } catch (RuntimeException | Error e) {
+      throw refusalFor(node, e);
+    }
+  }
+
+  private CompletableFuture<Reply> report(
+      RaftNode<?> node,
+      Request request,
+      QueuedRead<Report<Optional<byte[]>>> queued,
+      Output output,
+      StuckCalls stuck) {
+    CompletableFuture<Optional<byte[]>> encoded =
+        request.hasMinIndex()
+            ? node.reportAtLeast(request.getMinIndex(), queued)
+            : node.report(queued);
+    stuck.addQuery(node, encoded, !request.hasMinIndex(), queued::tryWithdraw);
+    stuck.addReport(encoded, output::isPortClosing);
+    // Only here, because a report that was refused meanwhile must not charge its answer.
+    return encoded.thenApply(
+        answer -> {
+          answer.ifPresent(output::put);
+          return () -> from(node);
+        });
   }
 
   /**
@@ -322,14 +369,18 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
     try {
       return encodedAnswer(query, version, maxBytes, guard);
     } catch (Exception | Error e) {
-      if (!(RaftException.from(e) instanceof RejectedException)) {
-        HealthAccess.callsOf(node).onQueryThrew(node.group(), e);
-      }
-      if (e instanceof Error fatal && !(e instanceof StackOverflowError)) {
-        throw fatal;
-      }
-      throw RequestRefusedException.ofQuery(e);
+      throw refusalFor(node, e);
     }
+  }
+
+  private static RequestRefusedException refusalFor(RaftNode<?> node, Throwable e) {
+    if (!(RaftException.from(e) instanceof RejectedException)) {
+      HealthAccess.callsOf(node).onQueryThrew(node.group(), e);
+    }
+    if (e instanceof Error fatal && !(e instanceof StackOverflowError)) {
+      throw fatal;
+    }
+    return RequestRefusedException.ofQuery(e);
   }
 
   private byte @Nullable [] encodedAnswer(

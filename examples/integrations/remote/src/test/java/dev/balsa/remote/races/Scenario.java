@@ -15,7 +15,8 @@ enum Scenario {
   SHARDS,
   CLIENT,
   REMOTE,
-  WATCHES;
+  WATCHES,
+  REPORTS;
 
   void play(Run run) throws Exception {
     switch (this) {
@@ -31,6 +32,7 @@ enum Scenario {
       case SHARDS -> ShardsScenario.play(run);
       case CLIENT -> ClientScenario.play(run);
       case REMOTE -> RemoteScenario.playCalls(run);
+      case REPORTS -> ReportsScenario.play(run);
       case WATCHES -> RemoteScenario.playWatches(run);
     }
   }

@@ -17,6 +17,7 @@ import static dev.balsa.server.settings.Setting.NODE_LOOPS;
 import static dev.balsa.server.settings.Setting.NODE_MAX_COMMAND_BYTES;
 import static dev.balsa.server.settings.Setting.NODE_MAX_QUERY_ROWS;
 import static dev.balsa.server.settings.Setting.NODE_MAX_QUERY_TIME;
+import static dev.balsa.server.settings.Setting.NODE_MAX_REPORT_TIME;
 import static dev.balsa.server.settings.Setting.NODE_REPAIR;
 import static dev.balsa.server.settings.Setting.NODE_REQUEST_TIMEOUT;
 import static dev.balsa.server.settings.Setting.NODE_SLEEP_AFTER_TICKS;
@@ -117,6 +118,7 @@ public final class LibraryOptions {
         .slowThreshold(settings.duration(NODE_SLOW_THRESHOLD))
         .maxQueryTime(settings.duration(NODE_MAX_QUERY_TIME))
         .maxQueryRows(settings.number(NODE_MAX_QUERY_ROWS))
+        .maxReportTime(settings.duration(NODE_MAX_REPORT_TIME))
         .automaticSkipsPerMinute(settings.count(NODE_AUTOMATIC_SKIPS_PER_MINUTE))
         .build();
   }

@@ -177,6 +177,11 @@ public enum Setting {
       "Time after which a query fails; 0 for no limit"),
   NODE_MAX_QUERY_ROWS(
       "node.max-query-rows", Syntax.LONG, "0", "Most rows that a query may fetch; 0 for no limit"),
+  NODE_MAX_REPORT_TIME(
+      "node.max-report-time",
+      Syntax.DURATION,
+      "5m",
+      "Time after which a report fails; 0 for no limit"),
   NODE_AUTOMATIC_SKIPS_PER_MINUTE(
       "node.automatic-skips-per-minute",
       Syntax.INT,

@@ -44,6 +44,7 @@ public final class HostContext {
   public final MigrationPause migrationPause;
   public final CallMeters calls;
   public final Queries queries;
+  public final Reports reports;
 
   /** Bounds the unanswered requests of all groups. */
   public final RequestGate gate;
@@ -202,6 +203,7 @@ public final class HostContext {
     this.localReads = new RequestGate(options.inboxCapacity(), 0);
     this.state = new HostState(identity.member(), listener, control, loops);
     this.repairs = new Repairs(identity.member(), metrics, listener, control);
+    this.reports = new Reports(clock, options, metrics, calls, threads, this::snapshotsOf);
   }
 
   /**

@@ -263,4 +263,12 @@ public final class CallMeters implements Calls {
     noticeSources.add(source);
     return () -> noticeSources.remove(source);
   }
+
+  /** A report has run on a thread of its own, so it is no load of the state machine. */
+  public void onReportRan(long group, Class<?> type, long nanos) {
+    meters.reportNanos.record(nanos);
+    if (slowLog.isSlow(nanos)) {
+      slowLog.maybeLogReport(group, TypeNames.of(type), nanos);
+    }
+  }
 }

@@ -86,6 +86,12 @@ public final class Meters {
   @Help(unit = "boolean", text = "1 if queries have thrown for a minute, and none was served")
   public final Gauge queriesThrowing = new Gauge();
 
+  @Help(unit = "requests", text = "Reports that run or wait for a thread")
+  public final Gauge reportsOpen = new Gauge();
+
+  @Help(unit = "nanoseconds", text = "Time that reports have run beside the commands")
+  public final Distribution reportNanos = new Distribution();
+
   @Help(unit = "groups", text = "Groups led here that are in one command or query for a minute")
   public final Gauge groupsBlocked = new Gauge();
 

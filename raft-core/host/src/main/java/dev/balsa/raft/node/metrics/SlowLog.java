@@ -31,11 +31,14 @@ public final class SlowLog {
   /** For each kind and level, so that frequent lines of one do not hide the others. */
   private final long[][] nextLineNanos;
 
+  private long nextReportNanos;
+
   SlowLog(NanoClock clock, String member, Duration threshold) {
     this.clock = clock;
     this.member = member;
     this.thresholdNanos = threshold.toNanos();
     long now = clock.nanoTime();
+    this.nextReportNanos = now;
     this.nextLineNanos = new long[][] {{now, now}, {now, now}};
   }
 
@@ -74,6 +77,21 @@ public final class SlowLog {
       LOG.warn(line);
     } else {
       LOG.info(line);
+    }
+  }
+
+  /** Never a warning, because no other request has waited for it. */
+  synchronized void maybeLogReport(long group, String type, long nanos) {
+    long now = clock.nanoTime();
+    if (now - nextReportNanos >= 0) {
+      nextReportNanos = now + INTERVAL_NANOS;
+      LOG.info(
+          "member {}: group {}: slow report: {} took {} ms beside the commands. Others are not logged for {} s",
+          member,
+          group,
+          type,
+          TimeUnit.NANOSECONDS.toMillis(nanos),
+          TimeUnit.NANOSECONDS.toSeconds(INTERVAL_NANOS));
     }
   }
 }

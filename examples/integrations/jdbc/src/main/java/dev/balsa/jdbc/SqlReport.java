@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.jdbc;
+
+import dev.balsa.raft.query.ReportScope;
+import dev.balsa.raft.spi.Report;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** See {@link JdbcMachine#sqlReport}. The suppliers belong to the machine, and to its thread. */
+@NullMarked
+record SqlReport<T extends @Nullable Object>(
+    SqlDatabase database,
+    Supplier<Statements> statements,
+    IntSupplier version,
+    Function<SqlReader, T> handler)
+    implements Report<T> {
+  @Override
+  public T run() {
+    return answerFrom(statements.get()::query).get();
+  }
+
+  @Override
+  public Optional<Detached<T>> detach(Runnable onStateGone) {
+    return statements
+        .get()
+        .openReport(onStateGone)
+        .map(connection -> new Detached<>(answerFrom(connection), connection::close));
+  }
+
+  private Supplier<T> answerFrom(SqlReader.Source source) {
+    int fixedVersion = version.getAsInt();
+    Instant now = statements.get().now();
+    return () -> {
+      SqlReader reader = new SqlReader(database, source, fixedVersion, now);
+
+      try {
+        return ReportScope.run(() -> handler.apply(reader));
+      } finally {
+
+        reader.end();
+      }
+    };
+  }
+}
