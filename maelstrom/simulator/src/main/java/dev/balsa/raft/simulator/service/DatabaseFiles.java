@@ -55,7 +55,7 @@ public final class DatabaseFiles {
   private boolean wasOpened;
   private boolean isBehind;
   private boolean isCorrupt;
-  private boolean isUnrepairable = true;
+  private boolean isUnrepairable;
   private String lastCrash = "its first start";
 
   public DatabaseFiles(SeededRandom chance) {

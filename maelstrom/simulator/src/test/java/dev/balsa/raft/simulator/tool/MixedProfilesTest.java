@@ -106,6 +106,7 @@ class MixedProfilesTest {
                 .faults(faults)
                 .run(1))) {
       assertThat(result.violation()).isNull();
+      assertThat(result.faults().get("corrupt-database")).isPositive();
       assertThat(result.marks()).doesNotContain(Excuse.CORRUPTION_NOT_REPORTED.toString());
     }
   }
