@@ -23,6 +23,7 @@ import picocli.CommandLine.Spec;
       ClusterCommand.class,
       ColdStartCommand.class,
       CopyCommand.class,
+      GrownCommand.class,
       CoreCommand.class,
       DayCommand.class,
       ExpiryCommand.class,

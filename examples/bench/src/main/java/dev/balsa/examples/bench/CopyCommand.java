@@ -2,7 +2,7 @@
 package dev.balsa.examples.bench;
 
 import dev.balsa.examples.bench.copy.CopyBenchmark;
-import java.io.File;
+import dev.balsa.examples.bench.measure.MemberJvm;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -86,10 +86,7 @@ final class CopyCommand implements Callable<Integer> {
       throw new ParameterException(
           spec.commandLine(), "--admin must name the launcher of balsa-admin, not " + tool);
     }
-    // The release's jars come first, and so hide this build's.
-    String classPath =
-        (release == null ? "" : release + File.pathSeparator)
-            + System.getProperty("java.class.path");
+    String classPath = MemberJvm.classPath(release);
     var setup =
         new CopyBenchmark.Setup(store, classPath, tool.toAbsolutePath(), steps, deletesInPause);
     PrintWriter progress = spec.commandLine().getErr();

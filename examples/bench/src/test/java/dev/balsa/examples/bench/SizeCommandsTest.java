@@ -137,6 +137,8 @@ class SizeCommandsTest {
   @Test
   void refusesWhatItCannotMeasure() {
     assertThat(run("transfer", "--megabits=0")).isEqualTo(2);
+    assertThat(run("grown", "--steps=merge")).isEqualTo(2);
+    assertThat(run("grown", "--orders=0")).isEqualTo(2);
     assertThat(run("copy", "--store=h2")).isEqualTo(2);
     assertThat(run("copy", "--steps=merge")).isEqualTo(2);
     assertThat(run("copy", "--admin=" + directory.resolve("missing"))).isEqualTo(2);

@@ -4,6 +4,7 @@ package dev.balsa.examples.bench.measure;
 import dev.balsa.examples.kv.launcher.Processes;
 import dev.balsa.examples.kv.trial.Ports;
 import java.io.BufferedReader;
+import java.io.File;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.lang.management.ManagementFactory;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** A member in a JVM of its own, which answers each line on its input with a line. */
 @NullMarked
@@ -72,6 +74,12 @@ public final class MemberJvm implements AutoCloseable {
     return LongStream.rangeClosed(1, count)
         .mapToObj(id -> id + "=127.0.0.1:" + Ports.reserve(ports))
         .toList();
+  }
+
+  /** This JVM's class path. The jars of another release come first, and so hide this build's. */
+  public static String classPath(@Nullable String release) {
+    return (release == null ? "" : release + File.pathSeparator)
+        + System.getProperty("java.class.path");
   }
 
   public Process process() {

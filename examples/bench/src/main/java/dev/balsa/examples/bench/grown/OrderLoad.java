@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.examples.bench.grown;
+
+import dev.balsa.remote.RemoteClient;
+import java.time.Duration;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.NullMarked;
+
+/** Sends orders at a fixed rate, and a point read with every tenth. Safe for any thread. */
+@NullMarked
+final class OrderLoad implements AutoCloseable {
+  private static final int ORDERS_PER_READ = 10;
+  private static final int OUTSTANDING = 256;
+
+  final AtomicLong failedWrites = new AtomicLong();
+  final AtomicLong failedReads = new AtomicLong();
+
+  private final RemoteClient<Orders.Place, Long, Orders.Query, Long> client;
+  private final AtomicLong sent = new AtomicLong();
+  private final AtomicLong slowestNanos = new AtomicLong();
+  private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+
+  OrderLoad(RemoteClient<Orders.Place, Long, Orders.Query, Long> client) {
+    this.client = client;
+  }
+
+  private CompletableFuture<?> send() {
+    Random random = ThreadLocalRandom.current();
+    int customer = random.nextInt(Orders.CUSTOMERS);
+    if (sent.incrementAndGet() % ORDERS_PER_READ == 0) {
+      var unused =
+          client
+              .query(new Orders.Balance(customer))
+              .exceptionally(failure -> failedReads.incrementAndGet());
+    }
+    long start = System.nanoTime();
+    return client
+        .execute(new Orders.Place(new UUID(random.nextLong(), random.nextLong()), customer))
+        .handle(
+            (result, failure) -> {
+              failedWrites.addAndGet(failure == null ? 0 : 1);
+              return slowestNanos.accumulateAndGet(System.nanoTime() - start, Math::max);
+            });
+  }
+
+  /** Sends as much as the cluster takes, and returns the orders per second. */
+  double saturate(Duration time) throws InterruptedException {
+    Semaphore places = new Semaphore(OUTSTANDING);
+    long before = sent.get();
+    long start = System.nanoTime();
+    while (System.nanoTime() - start < time.toNanos()) {
+      places.acquire();
+      var unused = send().thenRun(places::release);
+    }
+    places.acquire(OUTSTANDING);
+    return (sent.get() - before) * 1e9 / (System.nanoTime() - start);
+  }
+
+  void start(double perSecond) {
+    Runnable one =
+        () -> {
+          var unused = send();
+        };
+    var unused = timer.scheduleAtFixedRate(one, 0, (long) (1e9 / perSecond), TimeUnit.NANOSECONDS);
+  }
+
+  /** The slowest write since the last call. It waits for the writes that are still open. */
+  double takeSlowestMillis() {
+    var unused = send().join();
+    return slowestNanos.getAndSet(0) / 1e6;
+  }
+
+  @Override
+  public void close() {
+    timer.shutdownNow();
+  }
+}
