@@ -24,7 +24,7 @@ final class H2Interrupter implements Interrupter {
 
   private final Sql sql;
   private @Nullable QueryGuard guard;
-  private HeapWatch heap = new HeapWatch();
+  private HeapWatch heap = new HeapWatch(System::nanoTime);
   private boolean isPolling;
   private boolean isCancelled;
 
@@ -37,7 +37,7 @@ final class H2Interrupter implements Interrupter {
     guard = next;
     if (next == null) {
       heap.release();
-      heap = new HeapWatch();
+      heap = new HeapWatch(System::nanoTime);
       setCancelled(false);
     } else if (!isPolling) {
       isPolling = true;

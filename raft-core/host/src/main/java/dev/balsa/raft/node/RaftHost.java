@@ -12,6 +12,7 @@ import dev.balsa.raft.node.host.GroupStart;
 import dev.balsa.raft.node.host.Host;
 import dev.balsa.raft.node.loop.GroupLoop;
 import dev.balsa.raft.node.sched.HostFuture;
+import dev.balsa.raft.node.sched.ReportThreads;
 import dev.balsa.raft.node.threads.HostThreads;
 import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.spi.LogEngine;
@@ -54,6 +55,10 @@ import java.util.function.LongFunction;
  * <p><b>Threads.</b> Safe for use by any thread; the agents' own rule is told at {@link Agent}.
  */
 public final class RaftHost implements AutoCloseable {
+  static {
+    ReportThreads.register((host, threads) -> ((RaftHost) host).context.reports.use(threads));
+  }
+
   private final HostContext context;
   private final Host host;
   private final HostMetrics metrics;

@@ -7,6 +7,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -35,6 +36,8 @@ public final class HeapWatch {
    */
   private static final long SUSPECT_WAIT_MILLIS = 2000;
 
+  private static final int WAITS = 10;
+
   // Changed under the lock of the class.
   private static volatile SoftReference<List<byte[]>> reserve = new SoftReference<>(List.of());
   private static final Set<HeapWatch> HOLDERS = new HashSet<>();
@@ -42,11 +45,16 @@ public final class HeapWatch {
   /** Whether a holder has ended since the reserve was freed. Its rows still count as used. */
   private static boolean hasGarbage;
 
+  private final LongSupplier nanoTime;
   private boolean holdsReserve;
   private long lastUsed = Long.MAX_VALUE;
   private long allocated;
   private volatile long statementNanos;
   private volatile long checkedNanos;
+
+  public HeapWatch(LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
+  }
 
   /** Whether the heap is tight, so that each row needs a check. */
   boolean holdsReserve() {
@@ -55,7 +63,7 @@ public final class HeapWatch {
 
   void onStatement() {
     if (holdsReserve) {
-      statementNanos = System.nanoTime();
+      statementNanos = nanoTime.getAsLong();
     }
   }
 
@@ -63,7 +71,7 @@ public final class HeapWatch {
   public boolean isExhausted() {
     if (holdsReserve) {
       boolean isExhausted = reserve.get() == null && !tryRenew(this);
-      checkedNanos = System.nanoTime();
+      checkedNanos = nanoTime.getAsLong();
       return isExhausted;
     }
     long used = used();
@@ -109,13 +117,12 @@ public final class HeapWatch {
 
   /** The JVM also clears soft references by age, or to drop an application's cache. */
   private static synchronized boolean tryRenew(HeapWatch watch) {
-    long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(SUSPECT_WAIT_MILLIS);
     try {
       // Of several queries, the one in the oldest statement has most likely filled the heap.
-      while (!mayHaveSpace()
-          && end - System.nanoTime() > 0
-          && HOLDERS.stream().anyMatch(watch::suspects)) {
-        TimeUnit.NANOSECONDS.timedWait(HeapWatch.class, end - System.nanoTime());
+      for (int waits = 0;
+          waits < WAITS && !mayHaveSpace() && HOLDERS.stream().anyMatch(watch::suspects);
+          waits++) {
+        HeapWatch.class.wait(SUSPECT_WAIT_MILLIS / WAITS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -35,7 +35,7 @@ public final class QueryGuard {
   private final Class<?> type;
   private final BooleanSupplier isAbandoned;
   private final long startNanos;
-  private final HeapWatch heap = new HeapWatch();
+  private final HeapWatch heap;
 
   private volatile @Nullable QueryStoppedException stopped;
   private long steps;
@@ -47,6 +47,7 @@ public final class QueryGuard {
   public QueryGuard(Limits limits, Class<?> type, BooleanSupplier isAbandoned) {
     this.limits = limits;
     this.type = type;
+    this.heap = new HeapWatch(limits.nanoTime);
     this.isAbandoned = isAbandoned;
     this.startNanos = limits.time.isZero() ? 0 : limits.nanoTime.getAsLong();
   }

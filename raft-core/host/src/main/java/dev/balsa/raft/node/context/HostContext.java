@@ -203,7 +203,7 @@ public final class HostContext {
     this.localReads = new RequestGate(options.inboxCapacity(), 0);
     this.state = new HostState(identity.member(), listener, control, loops);
     this.repairs = new Repairs(identity.member(), metrics, listener, control);
-    this.reports = new Reports(clock, options, metrics, calls, threads, this::snapshotsOf);
+    this.reports = new Reports(clock, options, metrics, calls, this::snapshotsOf);
   }
 
   /**

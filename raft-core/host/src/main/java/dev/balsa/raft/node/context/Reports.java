@@ -8,8 +8,8 @@ import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.metrics.CallMeters;
 import dev.balsa.raft.node.metrics.Meters;
-import dev.balsa.raft.node.sched.AgentThreads;
 import dev.balsa.raft.node.sched.Mailbox;
+import dev.balsa.raft.node.sched.ReportThreads;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.query.QueryGuard;
 import dev.balsa.raft.query.QueryStoppedException;
@@ -19,10 +19,8 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -35,26 +33,18 @@ import org.jspecify.annotations.Nullable;
  * Runs a host's reports. Each begins as an ordinary read, which fixes its state, and then waits for
  * a thread.
  *
- * <p><b>Threads.</b> Any. A host that a test runs by hand starts no thread, and uses the snapshot
- * worker.
+ * <p><b>Threads.</b> Any. A host without {@code HostThreads}, as in the simulator, uses the
+ * snapshot worker.
  */
 @NullMarked
 public final class Reports {
   /** Running and waiting together. Each holds a connection, with a page cache of up to 2 MB. */
   private static final int MAX_OPEN = 32;
 
-  /**
-   * Half of the processors stay free for commands, but one long report must not block all others.
-   */
-  private static final int THREADS =
-      Math.max(2, Math.min(8, Runtime.getRuntime().availableProcessors() / 2));
-
-  private static final Executor SOON =
-      CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS, Runnable::run);
+  private static final long POLL_MILLIS = 100;
 
   private final NanoClock clock;
   private final CallMeters calls;
-  private final AgentThreads threads;
   private final LongFunction<Mailbox> snapshotWorker;
   private final QueryGuard.Limits limits;
   private final Semaphore places = new Semaphore(MAX_OPEN);
@@ -62,33 +52,26 @@ public final class Reports {
   /** The thread that removes a job from here releases it. */
   private final Queue<Job<?>> waiting = new ConcurrentLinkedQueue<>();
 
-  /** Its threads end when idle, so it needs no shutdown. */
-  private final ThreadPoolExecutor pool =
-      new ThreadPoolExecutor(
-          THREADS, THREADS, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), Reports::newThread);
+  private volatile @Nullable ReportThreads threads;
 
   Reports(
       NanoClock clock,
       NodeOptions options,
       Meters metrics,
       CallMeters calls,
-      AgentThreads threads,
       LongFunction<Mailbox> snapshotWorker) {
     this.clock = clock;
     this.calls = calls;
-    this.threads = threads;
     this.snapshotWorker = snapshotWorker;
     limits =
         new QueryGuard.Limits(
             clock::nanoTime, "maxReportTime", options.maxReportTime(), options.maxQueryRows());
-    pool.allowCoreThreadTimeOut(true);
     metrics.reportsOpen.readFrom(() -> MAX_OPEN - places.availablePermits());
   }
 
-  private static Thread newThread(Runnable task) {
-    Thread thread = new Thread(task, "balsa-report");
-    thread.setDaemon(true);
-    return thread;
+  /** Called before the host runs. */
+  public void use(ReportThreads own) {
+    threads = own;
   }
 
   /** Ends {@code result} with the report's outcome. {@code read} submits an ordinary read. */
@@ -163,9 +146,10 @@ public final class Reports {
       throw new RefusedException(new Refusal(Refusal.Reason.OVERLOADED, 0, why));
     }
     waiting.add(job);
-    if (threads.hasOwnThreads()) {
-      pool.execute(job);
-      SOON.execute(job::poll);
+    ReportThreads own = threads;
+    if (own != null) {
+      own.workers().execute(job);
+      job.pollLater(own.timer());
     } else {
       snapshotWorker.apply(job.call.group).add(Task.of(job));
     }
@@ -191,14 +175,18 @@ public final class Reports {
      * A job that waits, or whose handler blocks, never asks its guard, and would hold its state
      * forever.
      */
-    void poll() {
+    void pollLater(ScheduledExecutorService timer) {
+      var unused = timer.schedule(() -> poll(timer), POLL_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    private void poll(ScheduledExecutorService timer) {
       if (isReleased.get()) {
         return;
       }
       if (guard.mustStop()) {
-        newThread(this::abort).start(); // the caller's callbacks must not block the JDK's timer
+        abort();
       } else {
-        SOON.execute(this::poll);
+        pollLater(timer);
       }
     }
 
@@ -219,7 +207,10 @@ public final class Reports {
 
     void maybeWithdraw() {
       if (waiting.contains(this) && guard.mustStop()) {
-        pool.remove(this);
+        ReportThreads own = threads;
+        if (own != null) {
+          own.workers().remove(this);
+        }
         run(); // fails at once
       }
     }

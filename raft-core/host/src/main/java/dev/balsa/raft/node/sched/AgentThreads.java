@@ -66,11 +66,6 @@ public final class AgentThreads {
     return isAnyRun;
   }
 
-  /** False for a host that a test or the simulator runs by hand. */
-  public boolean hasOwnThreads() {
-    return agents.stream().anyMatch(tracked -> tracked.pinned != null);
-  }
-
   private boolean runsAny(@Nullable Agent loop, boolean withSnapshotWorker) {
     for (int i = 0; i < agents.size(); i++) {
       Tracked tracked = agents.get(i);

@@ -5,12 +5,18 @@ import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.sched.ReportThreads;
 import dev.balsa.raft.spi.Transport;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Turns the agents of a host, each on a thread of its own. One more thread watches them: it logs
@@ -90,6 +96,7 @@ public final class HostThreads implements AutoCloseable {
 
   private static HostThreads start(
       RaftHost host, String name, ScheduledExecutorService loop, boolean ownsLoop) {
+    reportThreads(name + "-report").giveTo(host);
     Watchdog watchdog = new Watchdog(host, name + "-watchdog");
     List<Runner> runners = new ArrayList<>();
     for (Agent agent : host.agents()) {
@@ -137,6 +144,23 @@ public final class HostThreads implements AutoCloseable {
     thread.setDaemon(false);
     thread.setPriority(Thread.NORM_PRIORITY);
     return thread;
+  }
+
+  /** They start with a report and end when idle. As daemons, they never delay an exit. */
+  private static ReportThreads reportThreads(String name) {
+    ThreadFactory daemons =
+        task -> {
+          Thread thread = newThread(task, name);
+          thread.setDaemon(true);
+          return thread;
+        };
+    // Half of the processors stay free for commands, but one long report must not block all others.
+    int count = Math.max(2, Math.min(8, Runtime.getRuntime().availableProcessors() / 2));
+    var workers =
+        new ThreadPoolExecutor(
+            count, count, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), daemons);
+    workers.allowCoreThreadTimeOut(true);
+    return new ReportThreads(workers, new ScheduledThreadPoolExecutor(0, daemons));
   }
 
   private void stop() {
