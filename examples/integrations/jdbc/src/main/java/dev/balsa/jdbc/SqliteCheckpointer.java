@@ -6,7 +6,9 @@ import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.TransientStorageException;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
@@ -71,6 +73,7 @@ final class SqliteCheckpointer implements AutoCloseable {
   private @Nullable Sql background;
 
   private long pageBytes;
+  private long keptWalBytes;
   private boolean isDraining;
   private CompletableFuture<?> running = CompletableFuture.completedFuture(null);
   private volatile @Nullable IOException failure;
@@ -139,16 +142,15 @@ final class SqliteCheckpointer implements AutoCloseable {
       writer.execute("PRAGMA wal_checkpoint(PASSIVE)");
     }
     long fileBytes = file.toFile().length();
+    long walBytes = SqliteSpace.sibling(file, "-wal").toFile().length();
     // Beside a reader, only the WAL grows.
-    if (background == null
-        && !isUnsupported
-        && Math.max(fileBytes, SqliteSpace.sibling(file, "-wal").toFile().length())
-            >= MIN_FILE_BYTES) {
+    if (background == null && !isUnsupported && Math.max(fileBytes, walBytes) >= MIN_FILE_BYTES) {
       start();
     }
     if (background == null) {
       return;
     }
+    limitShrinking(walBytes);
     advance(Math.min(MAX_TARGET_BYTES, Math.max(MIN_FILE_BYTES, fileBytes)) / pageBytes);
     if (hasReclaimed && backlogPages > 0) {
       maybeStartRound();
@@ -156,6 +158,22 @@ final class SqliteCheckpointer implements AutoCloseable {
     // Nothing bounds the WAL any more, so the connection must not go on.
     if (failure != null) {
       throw new SQLException(failure.getMessage(), failure);
+    }
+  }
+
+  /**
+   * The commit that restarts the WAL also truncates it, at about a second for each gigabyte. So it
+   * keeps its usual size, and gives a reader's backlog back in steps.
+   */
+  private void limitShrinking(long walBytes) throws SQLException {
+    long kept = MAX_TARGET_BYTES * Math.max(2, walBytes / MAX_TARGET_BYTES - 1);
+    // What a large command has left goes at once, since that command may have been meant to free
+    // space.
+    boolean isBacklog = backlogPages > 0 || kept <= keptWalBytes;
+    kept = isBacklog ? kept : 2 * MAX_TARGET_BYTES;
+    if (kept != keptWalBytes) {
+      keptWalBytes = kept;
+      writer.execute("PRAGMA journal_size_limit = " + kept);
     }
   }
 
@@ -233,8 +251,6 @@ final class SqliteCheckpointer implements AutoCloseable {
       connection.connection().setAutoCommit(true);
       var unused = SqliteSpace.number(connection, "PRAGMA schema_version"); // opens the WAL
       pageBytes = SqliteSpace.number(connection, "PRAGMA page_size");
-      // Shortening and extending the WAL at each restart would block the writer again.
-      unused = SqliteSpace.number(writer, "PRAGMA journal_size_limit = " + 2 * MAX_TARGET_BYTES);
       unused = SqliteSpace.number(writer, "PRAGMA wal_autocheckpoint = 0");
     }
   }
@@ -246,6 +262,7 @@ final class SqliteCheckpointer implements AutoCloseable {
         boolean isHeld = pages.copied < pages.written;
         if (isHeld) {
           backlogPages = pages.written;
+          syncWal();
         }
         holder = isHeld ? suspect : Holder.NONE;
       }
@@ -253,6 +270,23 @@ final class SqliteCheckpointer implements AutoCloseable {
       IOException fault = faultOf(file, e);
       failure = fault;
       onFailure.accept(fault);
+    }
+  }
+
+  /**
+   * SQLite would sync the whole backlog at once, and stall the disk. It holds no lock on this file.
+   */
+  private void syncWal() throws SQLiteException {
+    Path wal = SqliteSpace.sibling(file, "-wal");
+    try (FileChannel channel = FileChannel.open(wal, StandardOpenOption.WRITE)) {
+      try {
+        channel.force(false);
+      } catch (IOException e) {
+        // The next flush could report success for the pages that were lost.
+        throw new SQLiteException(e.toString(), SQLiteErrorCode.SQLITE_IOERR_FSYNC);
+      }
+    } catch (IOException e) {
+      throw new SQLiteException(e.toString(), SQLiteErrorCode.SQLITE_CANTOPEN);
     }
   }
 

@@ -180,6 +180,7 @@ final class SqliteSpace {
       Deque<Long> pending = new ArrayDeque<>(List.of(1L));
       pending.addAll(sql.query("SELECT rootpage FROM sqlite_master", row -> row.getLong(1)));
       BitSet seen = new BitSet();
+      PacedSync paced = new PacedSync(file);
       while (!pending.isEmpty()) {
         long number = pending.pop();
         // A corrupt tree can have cycles and wild pointers. The verification reports them.
@@ -200,6 +201,8 @@ final class SqliteSpace {
           if (!Arrays.equals(bytes, from, to, zeros, from, to)) {
             pages.seek(offset + from);
             pages.write(zeros, from, to - from);
+            paced.onWritten(bytes.length);
+            paced.requireNoFailure();
           }
         }
       }

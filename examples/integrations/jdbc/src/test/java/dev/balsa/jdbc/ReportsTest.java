@@ -14,6 +14,7 @@ import dev.balsa.raft.shard.ManualShards;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.spi.Report;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -188,6 +189,11 @@ class ReportsTest {
     assertThat(first.get()).isOne();
     assertThat(awaitSuccess(() -> heldCount().get(), e -> RaftException.from(e).isRetryable()))
         .isEqualTo(29);
+
+    group.execute(INSERT).get();
+    group.read(machine -> true).get();
+    long walBytes = Files.size(root.resolve("machine/group-1/data/state.sqlite-wal"));
+    assertThat(walBytes).as("it shrinks in steps").isGreaterThanOrEqualTo(192L << 20);
   }
 
   @ParameterizedTest

@@ -136,7 +136,7 @@ public final class GrownBenchmark implements AutoCloseable {
             "--members=" + founders,
             "--remote.bind=" + addresses.get(member),
             "--node.trailing-entries=100",
-            "--node.early-state-check-interval=0s");
+            "--node.state-check-interval=0s");
     members[member] =
         new MemberJvm(
             GrownMember.class.getName(),
