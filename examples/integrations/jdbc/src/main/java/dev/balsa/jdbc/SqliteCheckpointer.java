@@ -125,7 +125,7 @@ final class SqliteCheckpointer implements AutoCloseable {
     return Arrays.compare(parts, FIRST_SAFE_VERSION) >= 0;
   }
 
-  /** Whether the open transaction should end now, to leave few pages for the writer to copy. */
+  /** Whether the open transaction should end now, to leave few pages for the last round. */
   boolean wantsCommit() {
     return isDraining && running.isDone();
   }

@@ -184,7 +184,7 @@ class RocksTransactionTest {
       writes.release();
 
       assertThat(writes.get(db, key)).containsExactly(7);
-      assertThat(writes.scan(db::newIterator, key, new byte[] {'e'}, 5)).hasSize(1);
+      assertThat(writes.scan(db::newIterator, key, new byte[] {'e'}, 5, () -> {})).hasSize(1);
     }
   }
 
