@@ -239,4 +239,48 @@ class StoppedQueriesTest {
           .hasMessageContaining(isStopped ? "only 10 bytes free" : "limit=200 ms");
     }
   }
+
+  /** A full-text table runs statements of its own, which a stop can hit too. */
+  @Test
+  void aStopAtAnyPointOfAFullTextQueryLeavesTheTableUsable() throws IOException {
+    Replica replica =
+        start(
+            SqlDatabase.sqlite(),
+            true,
+            "CREATE VIRTUAL TABLE search USING fts5(body)",
+            "CREATE VIRTUAL TABLE terms USING fts5vocab(search, instance)");
+    replica.write("INSERT INTO search (search, rank) VALUES ('pgsz', 32)");
+    replica.write(ENDLESS + "INSERT INTO search SELECT 'all w' || i FROM n LIMIT 3000");
+    for (int checks = 0; checks < 100; checks++) {
+      for (String select :
+          List.of(
+              "SELECT count(*) FROM terms a, terms b",
+              ENDLESS
+                  + "SELECT count(*) FROM n CROSS JOIN search ON search MATCH 'w' || (i % 3000)",
+              ENDLESS + "SELECT count(*) FROM n CROSS JOIN terms ON term = 'w' || (i % 3000)")) {
+        assertThat(read(replica, checks, () -> replica.rows(select)))
+            .isInstanceOf(QueryStoppedException.class);
+        assertThat(replica.write("INSERT INTO search VALUES ('new')")).isEqualTo("1");
+        assertThat(replica.select("SELECT rowid FROM search WHERE search MATCH 'w7'"))
+            .isEqualTo("7");
+      }
+    }
+  }
+
+  @Test
+  void aTransactionThatAStopHasEndedBeginsAgain() throws SQLException {
+    try (Sql sql = SqliteSchemaCopy.newDatabase()) {
+      var statements = new GuardedStatements(SqlDatabase.sqlite(), sql, null);
+      GuardedStatements.Work<?> ending =
+          () -> {
+            sql.execute("ROLLBACK"); // as SQLite may on a full disk
+            throw new SQLiteException("no space", SQLiteErrorCode.SQLITE_FULL);
+          };
+      assertThatThrownBy(
+              () -> statements.run(new QueryGuard(NONE, String.class, () -> false), false, ending))
+          .isInstanceOf(QueryStoppedException.class);
+      statements.maybeCleanUp();
+      assertThatThrownBy(() -> sql.execute("BEGIN")).hasMessageContaining("within a transaction");
+    }
+  }
 }
