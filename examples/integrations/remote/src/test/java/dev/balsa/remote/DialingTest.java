@@ -183,6 +183,8 @@ class DialingTest extends RemoteFixture {
     var added = cluster.join();
     Member learner = Member.of(2, added.peerAddress).withClientAddress(added.address);
     awaitServed(() -> first.node.changeMembership(MembershipChange.none().addLearner(learner)));
+    // A host that has not joined yet fails the probe, and only ticks allow another.
+    awaitServed(added.node::readIndex);
     // Without ticks the client sends nothing, not even a ping. It probes only a known address.
     await(() -> onLoop(hosts, () -> hosts.probe(added.address)) != null);
 

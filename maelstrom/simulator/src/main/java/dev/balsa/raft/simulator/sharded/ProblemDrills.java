@@ -295,6 +295,7 @@ public final class ProblemDrills {
   private void shrinkToRemainingHosts() {
     Set<Long> remaining = DrillOperator.idsOf(List.copyOf(world.members()));
     if (remaining.size() < Deployment.REPLICAS) {
+      advice.hasSpareHosts = false; // this operator shrinks the groups without asking for advice
       for (long id : world.operator.live) {
         world.placements.allow(id, remaining.size());
         operator.insist(ShardEvent.RESIZE, id, shards -> shards.resize(id, remaining));
