@@ -79,14 +79,15 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> {
     return running.get(id);
   }
 
-  /** The shards whose replica has halted, is being repaired, or was recovered. */
+  /** The shards whose replica does not serve, has halted, is being repaired, or was recovered. */
   List<Long> needingAttention() {
     List<Long> found = new ArrayList<>();
     running.forEach(
         (id, replica) -> {
           Founding recorded = cluster.catalog().inventory(id).configuration().founding();
           Founding own = replica.node().status().membership().founding();
-          if (replica.node().haltedEntry().isPresent()
+          if (!serving.containsKey(id)
+              || replica.node().haltedEntry().isPresent()
               || replica.node().isRestoring()
               || !withdrawalOf(replica).isEmpty()
               || own.supersedes(recorded)

@@ -25,6 +25,7 @@ import dev.balsa.raft.shard.ShardInfo.Phase;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.lang.reflect.Field;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -494,5 +495,17 @@ class ShardCopyTest {
         hosts.await(hosts.running.get(2L).find(shard).orElseThrow().capture())) {
       assertThat(image.part().featureLevel()).isEqualTo(RaftHost.supportedFeatureLevel());
     }
+  }
+
+  /** On real threads, a replica can get its state just after its host has found it empty. */
+  @Test
+  void aSettledReplicaThatWasOverlookedServesAgain() throws Exception {
+    hosts.await(copy(4, begin()));
+    hosts.run(5_000);
+    Field replicas = Shards.class.getDeclaredField("replicas");
+    replicas.setAccessible(true);
+    assertThat(((LocalReplicas<?, ?>) replicas.get(hosts.on(2))).serving.remove(COPY)).isNotNull();
+
+    assertTotal(5);
   }
 }
