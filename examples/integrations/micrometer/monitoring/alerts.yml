@@ -239,6 +239,15 @@ groups:
           description: "Run balsa-admin status, and do what it says."
           runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#disk-full"
 
+      - alert: BalsaDiskSpaceLow
+        expr: balsa_disk_free_bytes < balsa_disk_needed_bytes
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: a catch-up, a backup or a large command may no longer fit on the disk"
+          description: "Enlarge the volume, or delete old rows in batches."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#disk-space-is-low"
+
       - alert: BalsaDiskStalled
         expr: balsa_groups_disk_stalled > 0
         for: 1m

@@ -32,6 +32,7 @@ module dev.balsa.raft {
   exports dev.balsa.raft.placement to
       dev.balsa.raft.simulator;
   exports dev.balsa.raft.health to
+      dev.balsa.jdbc,
       dev.balsa.remote,
       dev.balsa.server;
   exports dev.balsa.raft.service.shape to

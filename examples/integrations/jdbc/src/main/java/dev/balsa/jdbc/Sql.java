@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,10 @@ final class Sql implements AutoCloseable {
   private static final int MAX_CACHED_STATEMENTS = 128;
 
   private Connection connection;
+  private volatile boolean isClosed;
+
+  /** The connections with which state checks and checkpoints read the same file. */
+  private final List<Sql> readers = new CopyOnWriteArrayList<>();
 
   /** Least recently used first. A running statement is taken out, so a mapper may run it too. */
   private final Map<String, PreparedStatement> idle = new LinkedHashMap<>();
@@ -200,6 +205,16 @@ final class Sql implements AutoCloseable {
     requireIntact();
   }
 
+  void addReader(Sql reader) {
+    readers.removeIf(each -> each.isClosed);
+    readers.add(reader);
+  }
+
+  /** For any thread. */
+  boolean hasReaders() {
+    return readers.stream().anyMatch(each -> !each.isClosed);
+  }
+
   boolean hasFailed() {
     return failure != null;
   }
@@ -216,6 +231,7 @@ final class Sql implements AutoCloseable {
   @Override
   public void close() {
     close(connection);
+    isClosed = true;
   }
 
   private static void close(Connection connection) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.raft.health.DatabaseNotes;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.spi.CorruptDataException;
@@ -20,6 +21,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
 
@@ -40,6 +43,8 @@ import org.sqlite.SQLiteException;
  */
 @NullMarked
 final class SqliteCheckpointer implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(JdbcMachine.class);
+
   private static final long MIN_FILE_BYTES = 16 << 20;
 
   /** The WAL's target size is that of the file, up to this. */
@@ -66,6 +71,7 @@ final class SqliteCheckpointer implements AutoCloseable {
   private final Path file;
   private final Consumer<IOException> onFailure;
   private final BooleanSupplier hasReports;
+  private final DatabaseNotes notes;
 
   private boolean isUnsupported;
 
@@ -86,23 +92,33 @@ final class SqliteCheckpointer implements AutoCloseable {
   /** The length of the WAL when a reader last held it back; 0 if none has since its restart. */
   private volatile long backlogPages;
 
+  // Guarded by this, which each round holds.
+  private boolean isClosed;
+  private boolean isWatchingReader;
+
   private enum Holder {
     NONE,
     REPORT,
-    OTHER_READER
+    CHECK_OR_BACKUP,
+    ANOTHER_PROGRAM
   }
 
   private record Pages(long written, long copied) {}
 
   SqliteCheckpointer(
-      Sql writer, Path file, Consumer<IOException> onFailure, BooleanSupplier hasReports) {
+      Sql writer,
+      Path file,
+      Consumer<IOException> onFailure,
+      BooleanSupplier hasReports,
+      DatabaseNotes notes) {
+    this.notes = notes;
     this.hasReports = hasReports;
     this.writer = writer;
     this.file = file;
     this.onFailure = onFailure;
   }
 
-  /** Its queue holds at most one task for each database. */
+  /** Its queue holds at most two tasks for each database. */
   private static Executor newThreads() {
     ThreadPoolExecutor threads =
         new ThreadPoolExecutor(
@@ -151,7 +167,9 @@ final class SqliteCheckpointer implements AutoCloseable {
       return;
     }
     limitShrinking(walBytes);
-    advance(Math.min(MAX_TARGET_BYTES, Math.max(MIN_FILE_BYTES, fileBytes)) / pageBytes);
+    long targetBytes = Math.min(MAX_TARGET_BYTES, Math.max(MIN_FILE_BYTES, fileBytes));
+    notes.walBoundBytes = 2 * targetBytes;
+    advance(targetBytes / pageBytes);
     if (hasReclaimed && backlogPages > 0) {
       maybeStartRound();
     }
@@ -214,8 +232,7 @@ final class SqliteCheckpointer implements AutoCloseable {
   private void maybeStartRound() {
     Sql connection = background;
     if (connection != null && running.isDone()) {
-      Holder suspect = hasReports.getAsBoolean() ? Holder.REPORT : Holder.OTHER_READER;
-      running = CompletableFuture.runAsync(() -> copy(connection, suspect), THREADS);
+      running = CompletableFuture.runAsync(() -> copy(connection), THREADS);
     }
   }
 
@@ -234,7 +251,7 @@ final class SqliteCheckpointer implements AutoCloseable {
     long bytes = pages.written * pageBytes;
     if (bytes > MAX_BYTES_FOR_REPORTS
         && pages.copied < pages.written
-        && holder != Holder.OTHER_READER) {
+        && (holder == Holder.NONE || holder == Holder.REPORT)) {
       maybeStartRound(); // an idle group has no commit that would
       String why =
           "SQLite's WAL has grown to %s MiB beside earlier readers, and reports begin only up to %s MiB; retry after it has been copied"
@@ -255,9 +272,10 @@ final class SqliteCheckpointer implements AutoCloseable {
     }
   }
 
-  private void copy(Sql connection, Holder suspect) {
+  private synchronized void copy(Sql connection) {
     try {
-      if (failure == null) {
+      if (failure == null && !isClosed) {
+        Holder suspect = likelyReader();
         Pages pages = checkpoint(connection, "PASSIVE");
         boolean isHeld = pages.copied < pages.written;
         if (isHeld) {
@@ -265,12 +283,42 @@ final class SqliteCheckpointer implements AutoCloseable {
           syncWal();
         }
         holder = isHeld ? suspect : Holder.NONE;
+        watchForeignReader(connection, (pages.written - pages.copied) * pageBytes);
       }
     } catch (SQLException | RuntimeException e) {
       IOException fault = faultOf(file, e);
       failure = fault;
       onFailure.accept(fault);
     }
+  }
+
+  private Holder likelyReader() {
+    if (hasReports.getAsBoolean()) {
+      return Holder.REPORT;
+    }
+    return writer.hasReaders() ? Holder.CHECK_OR_BACKUP : Holder.ANOTHER_PROGRAM;
+  }
+
+  /** Repeats the round until that reader has ended, since an idle group starts none. */
+  private void watchForeignReader(Sql connection, long heldBytes) {
+    boolean isForeign = holder == Holder.ANOTHER_PROGRAM;
+    boolean isHarmful = isForeign && heldBytes >= MIN_FILE_BYTES;
+    if (isHarmful && !notes.hasForeignReader) {
+      LOG.warn(
+          "another program or connection holds a read transaction on {}, so its WAL grows without bound; end that reader",
+          file);
+    }
+    notes.hasForeignReader = isHarmful || (notes.hasForeignReader && heldBytes > 0);
+    if ((isForeign || notes.hasForeignReader) && !isWatchingReader) {
+      isWatchingReader = true;
+      CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, THREADS)
+          .execute(() -> copyAgain(connection));
+    }
+  }
+
+  private synchronized void copyAgain(Sql connection) {
+    isWatchingReader = false;
+    copy(connection);
   }
 
   /**
@@ -313,6 +361,10 @@ final class SqliteCheckpointer implements AutoCloseable {
   @Override
   public void close() {
     running.join();
+    synchronized (this) {
+      isClosed = true;
+      notes.hasForeignReader = false;
+    }
     if (background != null) {
       background.close();
     }

@@ -6,6 +6,7 @@ import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.health.DatabaseNotes;
 import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.TransientStorageException;
 import java.io.IOException;
@@ -89,7 +90,9 @@ class SqliteCheckpointerTest {
     Path file = directory.resolve("state.sqlite");
     CompletableFuture<IOException> reported = new CompletableFuture<>();
     try (Sql sql = SqlDatabase.sqlite().connect(file);
-        var checkpointer = new SqliteCheckpointer(sql, file, reported::complete, () -> false)) {
+        var checkpointer =
+            new SqliteCheckpointer(
+                sql, file, reported::complete, () -> false, new DatabaseNotes())) {
       sql.execute(TABLE);
       sql.execute("INSERT INTO t VALUES (1, 1, zeroblob(17000000))");
       sql.commit();
@@ -129,7 +132,8 @@ class SqliteCheckpointerTest {
   void commitsGoOnWhileTheBacklogOfAReaderIsNotCopied() throws Exception {
     Path file = directory.resolve("state.sqlite");
     try (Sql sql = SqlDatabase.sqlite().connect(file);
-        var checkpointer = new SqliteCheckpointer(sql, file, failure -> {}, () -> false)) {
+        var checkpointer =
+            new SqliteCheckpointer(sql, file, failure -> {}, () -> false, new DatabaseNotes())) {
       sql.execute(TABLE);
       sql.commit();
       Callable<Long> commit =
@@ -158,6 +162,34 @@ class SqliteCheckpointerTest {
         assertThat(commit.call()).isEqualTo(before);
       }
       await(() -> commit.call() > 40_000_000);
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void onlyAnotherProgramsReaderIsNotedAndOnlyWhileItLasts() throws Exception {
+    Path file = directory.resolve("state.sqlite");
+    DatabaseNotes notes = new DatabaseNotes();
+    try (Sql sql = SqlDatabase.sqlite().connect(file);
+        var checkpointer = new SqliteCheckpointer(sql, file, failure -> {}, () -> false, notes)) {
+      sql.execute(TABLE);
+      sql.commit();
+      var backup = SqlDatabase.sqlite().checkpoint(sql, file, directory.resolve("copy"));
+      try (Sql reader = SqlDatabase.sqlite().connect(file)) {
+        assertThat(reader.strings("SELECT id FROM t")).isEmpty();
+        sql.execute("INSERT INTO t VALUES (1, 1, zeroblob(34000000))");
+        sql.commit();
+        checkpointer.afterCommit(); // at twice the target, it waits for a round
+        assertThat(notes.hasForeignReader).isFalse();
+
+        backup.release();
+        await(
+            () -> {
+              checkpointer.afterCommit();
+              return notes.hasForeignReader;
+            });
+      }
+      await(() -> !notes.hasForeignReader);
     }
   }
 }

@@ -239,6 +239,9 @@ class MonitoringTest {
             series("write_seconds_observations_total"), "0+10x40"));
     causes.put(
         "BalsaReplicatedTimeAhead", Map.of(series("replicated_time_lead_seconds"), "0 60x39"));
+    causes.put(
+        "BalsaDiskSpaceLow",
+        Map.of(series("disk_free_bytes"), "900 100x39", series("disk_needed_bytes"), "200x40"));
     causes.put("BalsaHeapFilling", Map.of(series("heap_live_percent"), "10 80x39"));
     causes.put(
         "BalsaCallsFailing",

@@ -70,10 +70,9 @@ record OutageRules(ServiceRules service, GroupView group) {
 
   /** How many more voters can fail before the group stops; 0 also if it has stopped. */
   int toleratedFailures() {
-    if (new ProgressRules(service, group).isBlocked()) {
-      return 0;
-    }
-    return Math.max(0, group.spareVoters(host -> group.mayVote(host) && !isOut(host)));
+    StorageRules storage = new StorageRules(service, group);
+    return Math.max(
+        0, group.spareVoters(host -> group.mayVote(host) && !isOut(host) && storage.isSound(host)));
   }
 
   private boolean isOut(long host) {
@@ -92,6 +91,7 @@ record OutageRules(ServiceRules service, GroupView group) {
         || details.isFenced()
         || replica.has(REPLICA_FAILED)
         || replica.has(DISK_FULL)
+        || new StorageRules(service, group).lacksLog(replica)
         || details.isDiskStalled();
   }
 }

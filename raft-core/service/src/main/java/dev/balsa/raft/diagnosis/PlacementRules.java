@@ -98,8 +98,12 @@ record PlacementRules(ServiceRules service, GroupView group) {
 
   /** Logs cannot be compared while they grow, but this one has the entry that added it. */
   private boolean isPromotable(ReplicaReport learner) {
-    // Its host's callers and clock say nothing about its state.
-    return Set.of(CallNotices.KEY, ReplicaNotices.TIME_LEAD)
+    // Its host's callers, clock and free space say nothing about its state.
+    return Set.of(
+                CallNotices.KEY,
+                ReplicaNotices.TIME_LEAD,
+                StorageRules.LOW_SPACE,
+                StorageRules.FOREIGN_READER)
             .containsAll(learner.findings().keySet())
         && learner.hasState()
         && learner.members().equals(group.latest.members())

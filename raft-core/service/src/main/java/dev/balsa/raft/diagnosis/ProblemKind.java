@@ -37,7 +37,7 @@ public enum ProblemKind {
   SHARD_LOST("%2$s: no data on %1$s", "Requests fail, and all data of the shard is at risk."),
   /** No replica can apply an entry. */
   GROUP_HALTED("%2$s: halted on %1$s", "Requests fail. Nothing is lost."),
-  /** Every replica has been inside one command or query for a minute. */
+  /** Every replica has been inside one command or query for a minute, or its database fails. */
   GROUP_BLOCKED("%2$s: the state machine is blocked on %1$s", "Requests fail. Nothing is lost."),
   /** A repair cannot get what it needs, although the hosts run. */
   REPAIR_BLOCKED("%2$s: a repair is blocked on %1$s", "These replicas do not serve."),

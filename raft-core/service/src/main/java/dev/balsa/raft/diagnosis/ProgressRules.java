@@ -37,6 +37,14 @@ record ProgressRules(ServiceRules service, GroupView group) {
         .orElse(ApplyProgress.PAUSED);
   }
 
+  /** Whether the replica is behind, and neither advances nor replays. */
+  static boolean isStalled(ReplicaReport replica) {
+    ApplyProgress progress = progressOf(replica);
+    return replica.has(APPLY_STALLED)
+        && progress != ApplyProgress.ADVANCING
+        && progress != ApplyProgress.CATCHING_UP;
+  }
+
   /** Whether all replicas are blocked. One that runs but has not reported may still serve. */
   boolean isBlocked() {
     return !group.current.isEmpty()

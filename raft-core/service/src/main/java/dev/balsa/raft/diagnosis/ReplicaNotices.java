@@ -38,7 +38,10 @@ final class ReplicaNotices {
     List<String> notices = new ArrayList<>();
     List<Long> groupsAhead = new ArrayList<>();
     long longestLead = 0;
-    for (GroupView group : new ServiceRules(reports).views()) {
+    reports.stream().flatMap(StorageRules::noticeOf).forEach(notices::add);
+    ServiceRules service = new ServiceRules(reports);
+    for (GroupView group : service.views()) {
+      new StorageRules(service, group).addNotices(notices);
       List<Long> suspects = group.hosts(replica -> replica.findings().containsKey(GAVE_UP));
       if (!suspects.isEmpty()) {
         notices.add(

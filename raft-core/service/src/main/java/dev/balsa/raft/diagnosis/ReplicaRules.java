@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.diagnosis;
 
-import static dev.balsa.raft.diagnosis.ProblemKind.DISK_FAILING;
-import static dev.balsa.raft.diagnosis.ProblemKind.DISK_FULL;
 import static dev.balsa.raft.diagnosis.ProblemKind.GROUP_HALTED;
 import static dev.balsa.raft.diagnosis.ProblemKind.REPAIRING;
 import static dev.balsa.raft.diagnosis.ProblemKind.REPAIR_BLOCKED;
@@ -23,10 +21,7 @@ record ReplicaRules(ServiceRules service, GroupView group) {
   private static final String SET_ASIDE = "what only its state holds is set aside, and not served";
 
   void findLocalFaults() {
-    group.report(DISK_FULL, Action.FREE_SPACE);
-    if (group.hosts(each -> each.has(DISK_FULL)).isEmpty()) {
-      group.report(DISK_FAILING, Action.CHECK_DISK);
-    }
+    new StorageRules(service, group).findFaults();
     for (ReplicaReport each : group.current) {
       if (each.has(REPLICA_FAILED)) {
         addRestart(REPLICA_FAILED, each);

@@ -4,6 +4,7 @@ package dev.balsa.raft.service;
 import dev.balsa.raft.spi.MachineContext;
 import dev.balsa.raft.spi.TransientStorageException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -85,6 +86,12 @@ final class Fragile {
     MachineContext context;
     boolean isDiskFull;
     boolean canReopen = true;
+    IOException installFailure;
+    IOException checkpointFailure;
+
+    /** Thrown for the amount 1. */
+    IOException applyFailure;
+
     int reopens;
     private boolean isViolated;
 
@@ -115,12 +122,31 @@ final class Fragile {
       return openDatabase(context);
     }
 
+    @Override
+    public Checkpoint checkpoint(Path directory) throws IOException {
+      if (checkpointFailure != null) {
+        throw checkpointFailure;
+      }
+      return super.checkpoint(directory);
+    }
+
+    @Override
+    protected void installDatabase(Path checkpoint, long index) throws IOException {
+      if (installFailure != null) {
+        throw installFailure;
+      }
+      super.installDatabase(checkpoint, index);
+    }
+
     static TransientStorageException full() {
       return new TransientStorageException("the disk is full", null);
     }
 
     @Override
     protected Long apply(Long amount, long index) {
+      if (applyFailure != null && amount == 1) {
+        throw new UncheckedIOException(applyFailure);
+      }
       Long total = super.apply(amount, index);
       isViolated |= amount == DEFERRED;
       check(amount, isFixed);

@@ -129,7 +129,7 @@ public final class GroupApplier<R> {
     if (group.isOut()) {
       LOG.warn("group {}: cannot commit; the next start replays the log", health.id(), cause);
     } else if (!durable.corruption().maybeDiscard(cause)) {
-      if (Failures.isTransient(cause)) {
+      if (Failures.isWorthRetrying(cause)) {
         recovery.report(cause);
       } else {
         health.fail("the state machine could not commit up to index " + machine.applied(), cause);

@@ -3,6 +3,7 @@ package dev.balsa.raft.node.apply;
 
 import static dev.balsa.raft.node.apply.GroupApplier.slice;
 
+import dev.balsa.raft.health.StorageFault;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.node.context.GroupHealth;
@@ -102,6 +103,9 @@ final class Recovery<R> {
 
   /** Whether that alone keeps the replica halted. */
   private boolean awaitsRestart;
+
+  /** What the database last failed to store, for the operator. */
+  private String unstored = "its entries";
 
   Recovery(
       GroupApplier<R> applier,
@@ -224,7 +228,12 @@ final class Recovery<R> {
       onReplayDiffered(cause);
       return true;
     }
-    if (machine.durable() != null && (Failures.isTransient(cause) || suspension.isReported())) {
+    if (machine.durable() != null && (Failures.isWorthRetrying(cause) || suspension.isReported())) {
+      unstored =
+          failedIndex > 0
+              ? "entry " + failedIndex
+              : "entries %s to %s"
+                  .formatted(entries.get(0).index(), entries.get(entries.size() - 1).index());
       reopenLater(cause);
       return true;
     }
@@ -289,12 +298,16 @@ final class Recovery<R> {
     // Below 0 the database waits for a peer's, and its own index means nothing.
     if (phase != Phase.ROLLING_BACK && machine.applied() >= 0 && mayUseMachine()) {
       isDirty = true;
+      unstored = "the entries up to " + machine.applied();
       reopenLater(cause);
     }
     suspension.clearReport();
   }
 
   private void reopenLater(Throwable cause) {
+    boolean isFull = Objects.requireNonNull(machine.durable()).lacksSpace(cause);
+    String detail = isFull ? "no disk space to apply " + unstored : "the database is reopening";
+    health.faults().set(StorageFault.Step.APPLY, isFull, detail);
     if (phase == Phase.APPLYING || phase == Phase.HALTED) {
       LOG.warn(
           "group {}: the database has failed; this replica serves nothing until it has reopened it",
@@ -328,7 +341,7 @@ final class Recovery<R> {
       waiting.close();
       return;
     }
-    if (Failures.isTransient(cause)) {
+    if (Failures.isWorthRetrying(cause)) {
       LOG.debug("group {}: cannot reopen the database yet", health.id(), cause);
       reopenLater(cause);
     } else if (failure == null) {
@@ -581,6 +594,9 @@ final class Recovery<R> {
   private void enter(Phase next) {
     phase = next;
     step++;
+    if (next == Phase.APPLYING || next == Phase.HALTED) {
+      health.faults().clear(StorageFault.Step.APPLY);
+    }
     if (next != Phase.REPLAYING) {
       dropHeld();
     }

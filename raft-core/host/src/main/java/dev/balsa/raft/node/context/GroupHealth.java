@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.context;
 
+import dev.balsa.raft.health.DatabaseNotes;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Refusal;
@@ -48,6 +49,8 @@ public final class GroupHealth {
   private final TransferFence transfers = new TransferFence();
   private final StateFence stateFence = new StateFence();
   private final Suspension suspension = new Suspension();
+  private final StorageFaults faults = new StorageFaults();
+  private final DatabaseNotes databaseNotes = new DatabaseNotes();
   private final AtomicBoolean isCounted = new AtomicBoolean();
   private volatile boolean isClosing;
   private volatile boolean isRetired;
@@ -434,5 +437,13 @@ public final class GroupHealth {
 
   public TransferFence transfers() {
     return transfers;
+  }
+
+  public StorageFaults faults() {
+    return faults;
+  }
+
+  public DatabaseNotes databaseNotes() {
+    return databaseNotes;
   }
 }

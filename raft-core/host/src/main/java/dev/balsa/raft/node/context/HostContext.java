@@ -136,6 +136,8 @@ public final class HostContext {
   public final TransferRate checkpointRate;
   public final TransferSpace checkpointSpace = new TransferSpace();
 
+  public final DatabaseDisk databaseDisk;
+
   public HostContext(
       NanoClock clock,
       LogEngine storage,
@@ -182,6 +184,7 @@ public final class HostContext {
     this.databasePool = backgroundThreads > 1 ? new MailboxPool() : null;
     this.requiresAllFounders = requiresAllFounders;
     this.machineRoot = machineRoot;
+    this.databaseDisk = new DatabaseDisk(clock::nanoTime);
     this.migrationPause = new MigrationPause(clock, options.requestTimeout());
     this.checkpointRate = new TransferRate(clock, options);
     this.clock = clock;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.context;
 
+import dev.balsa.raft.health.StorageFault;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.SoftState;
@@ -75,6 +76,15 @@ public final class SnapshotSupply implements GroupPart {
     setbacks = now - failedAt > ATTEMPT_TIMEOUTS * electionTicks ? 1 : setbacks + 1;
     failedAt = now;
     failures++;
+    if (cause instanceof TransferSpace.Shortage shortage) {
+      group
+          .health()
+          .faults()
+          .set(
+              StorageFault.Step.SUPPLY,
+              true,
+              TransferSpace.describe(shortage.missingBytes, "make"));
+    }
     context.metrics.snapshotFailures.add(1);
     group.touch();
     if (Integer.bitCount(failures) == 1 && !context.state.closing) {
@@ -88,14 +98,19 @@ public final class SnapshotSupply implements GroupPart {
   }
 
   public void onCheckpointMade() {
-    failures = 0;
+    forgetFailures();
   }
 
   /** Ends the count unless a follower is still failing: a former leader has no other success. */
   public void onSnapshotStored() {
     if (!isLeader || !hasFailedRecently()) {
-      failures = 0;
+      forgetFailures();
     }
+  }
+
+  private void forgetFailures() {
+    failures = 0;
+    group.health().faults().clear(StorageFault.Step.SUPPLY);
   }
 
   public int failures() {
@@ -133,7 +148,7 @@ public final class SnapshotSupply implements GroupPart {
     checkpoint.check(now);
     snapshot.check(now);
     if (now >= failuresExpireAt()) {
-      failures = 0;
+      forgetFailures();
     }
   }
 

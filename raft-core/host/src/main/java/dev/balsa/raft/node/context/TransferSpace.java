@@ -36,7 +36,8 @@ public final class TransferSpace {
     long needed = claim.unwrittenBytes();
     // The log may be on this disk, and transfers that cannot all end would only fill it.
     if (needed > free - reserved) {
-      throw new IOException(
+      throw new Shortage(
+          needed - (free - reserved),
           "the checkpoint needs "
               + needed
               + " more bytes in "
@@ -58,5 +59,27 @@ public final class TransferSpace {
   /** How many bytes the admitted transfers will still write. */
   public long reservedBytes() {
     return claims.stream().mapToLong(Claim::unwrittenBytes).sum();
+  }
+
+  /** A checkpoint that does not fit on the disk. */
+  public static final class Shortage extends IOException {
+    private static final long serialVersionUID = 1;
+
+    public final long missingBytes;
+
+    public Shortage(long missingBytes, String message) {
+      super(message);
+      this.missingBytes = missingBytes;
+    }
+  }
+
+  /**
+   * Says what is missing to do something with a checkpoint. Without a positive number, it gives
+   * none.
+   */
+  public static String describe(long missingBytes, String verb) {
+    return missingBytes > 0
+        ? "the disk lacks at least %s bytes to %s a checkpoint".formatted(missingBytes, verb)
+        : "no disk space to %s a checkpoint".formatted(verb);
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.durable;
 
+import dev.balsa.raft.health.StorageFault;
 import dev.balsa.raft.model.SnapshotFetch;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.node.context.GroupCore;
@@ -355,6 +356,7 @@ public final class CheckpointFetch {
       if (failure == null) {
         failures = 0;
         pause.end();
+        group.health().faults().clear(StorageFault.Step.FETCH);
         next();
       } else if (++failures < MAX_RANGE_FAILURES) {
         afterPause(this::next);

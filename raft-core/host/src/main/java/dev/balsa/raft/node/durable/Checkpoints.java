@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.durable;
 
+import dev.balsa.raft.node.context.DatabaseDisk;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.StorageFaults;
+import dev.balsa.raft.node.context.TransferSpace;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.spi.DurableStateMachine;
 import java.io.IOException;
@@ -53,6 +56,9 @@ final class Checkpoints {
 
   private long count;
 
+  /** The free space that was not enough for the last checkpoint; -1 if that did not fail so. */
+  private volatile long insufficientBytes = -1;
+
   Checkpoints(
       HostContext context,
       GroupHealth health,
@@ -90,6 +96,14 @@ final class Checkpoints {
     if (state.isStopping()) {
       return;
     }
+    // Each attempt fills the disk for a moment, and fails the commands beside it.
+    if (insufficientBytes >= 0
+        && DatabaseDisk.freeBytes(files.data()) <= insufficientBytes
+        && missingBytes() > 0) {
+      listener.onFailed(shortage());
+      return;
+    }
+    insufficientBytes = -1;
     Path directory = files.checkpoints().resolve(Long.toString(++count));
     try {
       state.requireSound();
@@ -102,7 +116,7 @@ final class Checkpoints {
     } catch (Exception e) {
       corruption.onFailure(e);
       delete(directory);
-      listener.onFailed(e);
+      listener.onFailed(explain(e));
     } catch (Error e) {
       health.fail("the state machine could not make a checkpoint at index " + state.applied(), e);
     }
@@ -132,7 +146,7 @@ final class Checkpoints {
     } catch (Exception e) {
       corruption.maybeDiscard(e, generation);
       delete(directory);
-      listener.onFailed(e);
+      listener.onFailed(explain(e));
       return;
     } catch (Error e) {
       health.fail("the state machine could not write a checkpoint", e);
@@ -140,6 +154,29 @@ final class Checkpoints {
     }
     context.metrics.checkpointsMade.add(1);
     listener.onWritten(directory);
+  }
+
+  /** Called after the unfinished checkpoint has been deleted. */
+  private Exception explain(Exception cause) {
+    if (!StorageFaults.isDiskFull(cause)) {
+      return cause;
+    }
+    insufficientBytes = DatabaseDisk.freeBytes(files.data());
+    Exception shortage = shortage();
+    shortage.initCause(cause);
+    return shortage;
+  }
+
+  private long missingBytes() {
+    return DatabaseDisk.bytesWithoutWal(files.data()) - DatabaseDisk.freeBytes(files.data());
+  }
+
+  private Exception shortage() {
+    long missing = missingBytes();
+    return new TransferSpace.Shortage(
+        missing,
+        "No space left in %s: %s; free disk space"
+            .formatted(files, TransferSpace.describe(missing, "make")));
   }
 
   /** Has the machine check a checkpoint. */

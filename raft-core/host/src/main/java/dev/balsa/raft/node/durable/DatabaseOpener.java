@@ -58,7 +58,7 @@ final class DatabaseOpener {
     this.replacer = replacer;
     this.isImport = isImport;
     this.binding = new MachineBinding(context.identity, health.id(), files, isImport);
-    binding.connect(context.options.strict(), corruption::onFailure);
+    binding.connect(context.options.strict(), corruption::onFailure, health.databaseNotes());
   }
 
   /** See {@link DurableMachine#open}. */

@@ -3,6 +3,7 @@ package dev.balsa.raft.node.durable;
 
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.node.context.DatabaseDisk;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.StateFence;
@@ -144,6 +145,13 @@ public final class DatabaseReplacer {
       installFailure = e;
       throw e;
     }
+  }
+
+  /** How much more free space a copy of the received checkpoint at this index needs. */
+  public long missingBytes(long index) {
+    return DatabaseDisk.bytesWithoutWal(files.of(Stage.READY, index))
+        + DatabaseDisk.bytesWithoutWal(files.of(Stage.INSTALLING, index))
+        - DatabaseDisk.freeBytes(files.data());
   }
 
   /** Whether {@link #install} has thrown this, as opposed to the snapshot store. */

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.durable;
 
+import dev.balsa.raft.node.context.DatabaseDisk;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.StorageFaults;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
@@ -21,7 +23,11 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class DurableMachine {
+  /** With less, a database may be unable even to open. */
+  private static final long MIN_FREE_BYTES = 1 << 20;
+
   private final GroupHealth health;
+  private final DatabaseDisk disk;
   private final DurableStateMachine<?> machine;
   private final MachineDirectory files;
   private final DatabaseState state;
@@ -44,6 +50,7 @@ public final class DurableMachine {
           "a DurableStateMachine needs a directory; call machineDirectory(...) on the builder");
     }
     this.health = health;
+    this.disk = context.databaseDisk;
     this.machine = machine;
     health.allowSlowCalls();
     files = new MachineDirectory(root, health.id());
@@ -94,6 +101,7 @@ public final class DurableMachine {
    * @param lastIndex the highest index that the database may have
    */
   public void open(long lastIndex) throws IOException {
+    disk.add(files.data(), health.databaseNotes());
     opener.open(lastIndex);
   }
 
@@ -116,6 +124,13 @@ public final class DurableMachine {
    */
   public long usableIndexAheadOfLog() {
     return state.usableIndexAheadOfLog();
+  }
+
+  /** Whether the failure comes from a full disk. For any thread but the loop. */
+  public boolean lacksSpace(Throwable failure) {
+    // The message can be in another language, or name only the step that has failed.
+    return StorageFaults.isDiskFull(failure)
+        || DatabaseDisk.freeBytes(files.data()) < MIN_FREE_BYTES;
   }
 
   /** Whether work on this machine's files should be abandoned. For any thread. */
@@ -142,6 +157,7 @@ public final class DurableMachine {
     if (state.isClosed()) {
       return;
     }
+    disk.remove(files.data(), health.databaseNotes());
     checkpoints.runExclusively(
         () -> {
           state.tidy(() -> FileTrees.delete(files.checkpoints()));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.durable;
 
+import dev.balsa.raft.health.DatabaseNotes;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.MachineContext;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * elsewhere would have entries applied to a state that they were not made for.
  */
 @NullMarked
-final class MachineBinding implements MachineContext {
+final class MachineBinding implements MachineContext, DatabaseNotes.Source {
   /** In place of an inherited owner that is not known yet. */
   static final String ANY_OWNER = "any";
 
@@ -37,6 +38,7 @@ final class MachineBinding implements MachineContext {
 
   private volatile boolean isStrict;
   private volatile Consumer<IOException> onFailure = failure -> {};
+  private volatile DatabaseNotes notes = new DatabaseNotes();
 
   MachineBinding(LogIdentity log, long group, MachineDirectory files, boolean isImport) {
     this.log = log;
@@ -46,7 +48,8 @@ final class MachineBinding implements MachineContext {
   }
 
   /** Called before the machine gets this context. */
-  void connect(boolean isStrict, Consumer<IOException> onFailure) {
+  void connect(boolean isStrict, Consumer<IOException> onFailure, DatabaseNotes notes) {
+    this.notes = notes;
     this.isStrict = isStrict;
     this.onFailure = onFailure;
   }
@@ -215,5 +218,10 @@ final class MachineBinding implements MachineContext {
     }
     files.writeIdentity(identity());
     isRecorded = true;
+  }
+
+  @Override
+  public DatabaseNotes databaseNotes() {
+    return notes;
   }
 }

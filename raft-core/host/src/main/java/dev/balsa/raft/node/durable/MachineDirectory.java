@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.durable;
 
+import dev.balsa.raft.node.context.DatabaseDisk;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.StateFence;
 import dev.balsa.raft.node.sched.HostLogger;
@@ -123,18 +124,7 @@ public final class MachineDirectory {
 
   /** The size of a group's database files, without those that cannot be read now. */
   public static long dataBytes(HostContext context, long group) {
-    return bytesIn(of(context, group).data());
-  }
-
-  private static long bytesIn(Path path) {
-    try {
-      return Files.isDirectory(path)
-          ? FileTrees.list(path).stream().mapToLong(MachineDirectory::bytesIn).sum()
-          : Files.size(path);
-    } catch (IOException e) {
-      // An open database deletes files at any time.
-      return 0;
-    }
+    return DatabaseDisk.bytesIn(of(context, group).data(), name -> true);
   }
 
   /** Whether this group's database belongs to an earlier log of this member. */

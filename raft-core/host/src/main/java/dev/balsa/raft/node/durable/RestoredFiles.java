@@ -5,6 +5,7 @@ import dev.balsa.raft.backup.BackupException;
 import dev.balsa.raft.backup.BackupPart;
 import dev.balsa.raft.backup.FileSink;
 import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.node.context.StorageFaults;
 import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.SnapshotStore;
@@ -126,6 +127,11 @@ public final class RestoredFiles implements FileSink {
           synced = out.position();
         }
       }
+    } catch (IOException e) {
+      if (StorageFaults.isDiskFull(e)) {
+        FileTrees.delete(staging(files)); // A repeat begins anew, and other groups need the space.
+      }
+      throw e;
     }
   }
 

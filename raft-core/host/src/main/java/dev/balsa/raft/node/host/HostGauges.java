@@ -53,7 +53,13 @@ final class HostGauges {
     meters.groupsFailingSnapshots.readFrom(
         running(groups, group -> group.status().snapshotFailures() > 0));
     meters.groupsMissingMembers.readFrom(running(groups, group -> missesMember(group.status())));
-    meters.groupsStorageFull.readFrom(running(groups, group -> group.status().storageFull()));
+    meters.groupsStorageFull.readFrom(
+        running(
+            groups, group -> group.status().storageFull() || group.health().faults().lacksSpace()));
+    meters.databaseBytes.readFrom(() -> context.databaseDisk.measure().databases());
+    meters.databaseWalBytes.readFrom(() -> context.databaseDisk.measure().wals());
+    meters.diskFreeBytes.readFrom(() -> context.databaseDisk.measure().free());
+    meters.diskNeededBytes.readFrom(() -> context.databaseDisk.measure().needed());
     meters.groupsDiskStalled.readFrom(running(groups, group -> group.status().diskStalled()));
     meters.groupsApplyStalled.readFrom(running(groups, group -> group.features().isApplyStalled()));
     meters.groupsReplaying.readFrom(

@@ -12,6 +12,7 @@ import dev.balsa.raft.node.apply.WaiterGuard;
 import dev.balsa.raft.node.apply.Waiters;
 import dev.balsa.raft.node.check.OddReplicas;
 import dev.balsa.raft.node.check.StateChecks;
+import dev.balsa.raft.node.context.DatabaseDisk;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.HostContext;
@@ -102,6 +103,7 @@ public final class GroupFeatures<R> {
   final GroupApplier<R> applier;
   final PartTable parts;
   private final GroupHealth health;
+  private final DatabaseDisk disk;
   private final OvertakenCalls overtakenCalls;
   private final @Nullable ReadClock readClock;
 
@@ -122,6 +124,7 @@ public final class GroupFeatures<R> {
     this.snapshots = new GroupSnapshots(context, loop, core, machine, reporter, host.log());
     this.status = new GroupStatus(context, core, snapshots::allFailures);
     this.control = machine.control();
+    this.disk = context.databaseDisk;
     this.acceptsRawCommands = machine.acceptsRawCommands();
     this.gates =
         new GroupGates(context, gate.share(), new Signal(host.signals(), loop::takePart)::raise);
@@ -332,7 +335,14 @@ public final class GroupFeatures<R> {
   /** For any thread. */
   public ReplicaNotes notes() {
     long leadMillis = readClock == null ? 0 : readClock.leadMillis();
-    return new ReplicaNotes(health.hasGivenUpRestore(), leadMillis / 1000, snapshots.unencodable());
+    return new ReplicaNotes(
+        health.hasGivenUpRestore(),
+        leadMillis / 1000,
+        snapshots.unencodable(),
+        health.faults().worst(),
+        health.databaseNotes().hasForeignReader,
+        snapshots.trimmer().catchUps().failingMembers(),
+        disk::measure);
   }
 
   /** See {@code RaftNode.isLeaderless}. For any thread. */
@@ -347,6 +357,6 @@ public final class GroupFeatures<R> {
 
   /** Whether this member leads, and another cannot catch up. For any thread. */
   public boolean outrunsMember() {
-    return snapshots.trimmer().catchUps().isFailing();
+    return !snapshots.trimmer().catchUps().failingMembers().isEmpty();
   }
 }

@@ -278,6 +278,20 @@ public final class Meters {
   @Help(unit = "seconds", text = "The most that a group's replicated time is ahead of this clock")
   public final Gauge replicatedTimeLeadSeconds = new Gauge();
 
+  @Help(unit = "bytes", text = "The files of the databases, without their write-ahead logs")
+  public final Gauge databaseBytes = new Gauge();
+
+  @Help(unit = "bytes", text = "The write-ahead logs of the databases")
+  public final Gauge databaseWalBytes = new Gauge();
+
+  @Help(unit = "bytes", text = "Free space on the disk of the databases")
+  public final Gauge diskFreeBytes = new Gauge();
+
+  @Help(
+      unit = "bytes",
+      text = "The free space that a catch-up, a backup or a large command can need")
+  public final Gauge diskNeededBytes = new Gauge();
+
   @Help(unit = "groups", text = "Groups led here in which a member answers but cannot catch up")
   public final Gauge groupsLaggingMembers = new Gauge();
 

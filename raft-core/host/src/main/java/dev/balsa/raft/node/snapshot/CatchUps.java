@@ -12,6 +12,7 @@ import dev.balsa.raft.node.storage.LogBudget;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,7 +52,7 @@ public final class CatchUps implements GroupPart {
 
   private long nextSample;
   private long sampledCommit;
-  private volatile boolean isFailing;
+  private volatile List<Long> failing = List.of();
 
   CatchUps(HostContext context, GroupHandle group, GroupCore core, LogBudget budget) {
     this.group = group;
@@ -60,9 +61,9 @@ public final class CatchUps implements GroupPart {
     this.electionTicks = context.options.electionTicks();
   }
 
-  /** Whether a member that answers cannot catch up. For any thread. */
-  public boolean isFailing() {
-    return isFailing;
+  /** The members that answer, but cannot catch up. For any thread. */
+  public List<Long> failingMembers() {
+    return failing;
   }
 
   /** The lowest index of the snapshot from which this peer is catching up; 0 if there is none. */
@@ -79,10 +80,12 @@ public final class CatchUps implements GroupPart {
   @Override
   public void onStatus(Status status) {
     boolean isSample = group.ticks() >= nextSample;
-    boolean fails = false;
+    List<Long> found = List.of();
     List<Status.PeerProgress> peers = status.progress();
     for (int i = 0; i < peers.size(); i++) {
-      fails |= watch(status, peers.get(i), isSample);
+      if (watch(status, peers.get(i), isSample)) {
+        found = Stream.concat(found.stream(), Stream.of(peers.get(i).id())).toList();
+      }
     }
     if (!members.isEmpty()) {
       members.keySet().removeIf(id -> peers.stream().noneMatch(peer -> peer.id() == id));
@@ -91,8 +94,8 @@ public final class CatchUps implements GroupPart {
       nextSample = group.ticks() + SAMPLE_TIMEOUTS * electionTicks;
       sampledCommit = status.hardState().commit();
     }
-    if (isFailing != fails) {
-      isFailing = fails;
+    if (!failing.equals(found)) {
+      failing = found;
     }
   }
 

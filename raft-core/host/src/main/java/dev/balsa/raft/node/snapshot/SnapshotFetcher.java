@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.snapshot;
 
+import dev.balsa.raft.health.StorageFault;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.SnapshotFetch;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.SnapshotSupply;
 import dev.balsa.raft.node.context.StateFence;
+import dev.balsa.raft.node.context.StorageFaults;
+import dev.balsa.raft.node.context.TransferSpace;
 import dev.balsa.raft.node.durable.CheckpointFetch;
 import dev.balsa.raft.node.durable.DurableMachine;
 import dev.balsa.raft.node.sched.Backoff;
@@ -107,6 +111,7 @@ final class SnapshotFetcher {
         && core.firstCorruptIndex() == 0
         && core.status().hardState().commit() >= failedIndex) {
       failures = 0;
+      group.health().faults().clear(StorageFault.Step.FETCH);
     }
     return failures;
   }
@@ -286,6 +291,7 @@ final class SnapshotFetcher {
     isFetching = false;
     lastFailure = null;
     failures = 0;
+    group.health().faults().clear(StorageFault.Step.FETCH);
     pause.end();
     if (!group.isStopped()) {
       if (core.status().leader() == fetch.from().id()) {
@@ -312,12 +318,24 @@ final class SnapshotFetcher {
       }
       lastFailure = why;
       failures++;
+      noteFault(cause);
       failedIndex = fetch.snapshot().index();
       group.touch();
       failed = fetch;
       pause.begin(group.ticks());
       maybeEndPause();
       onEnded.run();
+    }
+  }
+
+  private void noteFault(Throwable cause) {
+    StorageFaults faults = group.health().faults();
+    if (cause instanceof TransferSpace.Shortage shortage) {
+      faults.set(
+          StorageFault.Step.FETCH, true, TransferSpace.describe(shortage.missingBytes, "receive"));
+    } else if (failures >= SnapshotSupply.MAX_FAILURES) {
+      // A change of the leader fails a fetch too. The cause's text may be about the sender's disk.
+      faults.set(StorageFault.Step.FETCH, false, "the leader's state cannot be fetched");
     }
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.snapshot;
 
+import dev.balsa.raft.health.StorageFault;
 import dev.balsa.raft.message.InstallSnapshot;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.EntryId;
@@ -15,6 +16,7 @@ import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.TransferSpace;
 import dev.balsa.raft.node.durable.CheckpointServer;
 import dev.balsa.raft.node.durable.DurableMachine;
 import dev.balsa.raft.node.durable.Failures;
@@ -212,10 +214,16 @@ public final class SnapshotInstall implements GroupPart {
           });
       return true;
     }
-    if (!Failures.isTransient(failure)) {
+    if (!Failures.isWorthRetrying(failure)) {
       return false;
     }
     group.health().stateFence().raise();
+    boolean isFull = durable.lacksSpace(failure);
+    String detail =
+        isFull
+            ? TransferSpace.describe(durable.replacer().missingBytes(snapshot.index()), "install")
+            : "the leader's checkpoint cannot be installed";
+    group.health().faults().set(StorageFault.Step.INSTALL, isFull, detail);
     group.post(() -> retryLater(snapshot, failure));
     return true;
   }
@@ -239,6 +247,7 @@ public final class SnapshotInstall implements GroupPart {
       retryAt = NEVER;
     }
     retryPause.end();
+    group.health().faults().clear(StorageFault.Step.INSTALL);
     fetcher.onRestored();
     snapshots.onRestored(bytes);
     restored.add(snapshot);

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.health;
+
+import dev.balsa.raft.spi.MachineContext;
+import org.jspecify.annotations.NullMarked;
+
+/** What only a database knows of its use of the disk. Safe for any thread. */
+@NullMarked
+public final class DatabaseNotes {
+  /** The size that its write-ahead log can reach under ordinary commands. */
+  public volatile long walBoundBytes;
+
+  /** Whether a connection that Balsa did not open keeps its write-ahead log from being reused. */
+  public volatile boolean hasForeignReader;
+
+  /** The host's {@link MachineContext}. */
+  public interface Source {
+    DatabaseNotes databaseNotes();
+  }
+
+  /** With another context than the host's, the notes have no reader. */
+  public static DatabaseNotes of(MachineContext context) {
+    return context instanceof Source source ? source.databaseNotes() : new DatabaseNotes();
+  }
+}

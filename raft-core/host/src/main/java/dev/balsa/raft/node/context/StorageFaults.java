@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.context;
+
+import dev.balsa.raft.health.StorageFault;
+import java.io.IOException;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** The storage faults of one replica, at most one for each step. Safe for any thread. */
+@NullMarked
+public final class StorageFaults {
+  /** Java has no type for these errors. The last is SQLite's. */
+  private static final Pattern NO_SPACE =
+      Pattern.compile("No space left|not enough space on the disk|quota exceeded|SQLITE_FULL");
+
+  /** A chain of causes can be a cycle. */
+  private static final int MAX_DEPTH = 32;
+
+  private final Map<StorageFault.Step, StorageFault> faults =
+      new EnumMap<>(StorageFault.Step.class);
+
+  /** Whether an I/O error among the causes reports a full disk. */
+  public static boolean isDiskFull(@Nullable Throwable failure) {
+    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+        .limit(MAX_DEPTH)
+        .filter(IOException.class::isInstance)
+        .anyMatch(cause -> NO_SPACE.matcher(String.valueOf(cause.getMessage())).find());
+  }
+
+  public synchronized void set(StorageFault.Step step, boolean isDiskFull, String detail) {
+    faults.put(step, new StorageFault(step, isDiskFull, detail));
+  }
+
+  public synchronized void clear(StorageFault.Step step) {
+    faults.remove(step);
+  }
+
+  public synchronized @Nullable StorageFault worst() {
+    return faults.values().stream().findFirst().orElse(null);
+  }
+
+  public synchronized boolean lacksSpace() {
+    return faults.values().stream().anyMatch(StorageFault::isDiskFull);
+  }
+}

@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.diagnosis;
+
+import static dev.balsa.raft.diagnosis.ProblemKind.DISK_FAILING;
+import static dev.balsa.raft.diagnosis.ProblemKind.DISK_FULL;
+
+import dev.balsa.raft.diagnosis.Step.Action;
+import dev.balsa.raft.health.DiskUse;
+import dev.balsa.raft.health.ReplicaNotes;
+import dev.balsa.raft.health.StorageFault;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Finds replicas that cannot apply or catch up, and disks that are about to be too small. Older
+ * releases neither make nor read its own keys, and show each fault as {@code disk-failing}.
+ */
+@NullMarked
+record StorageRules(ServiceRules service, GroupView group) {
+  static final String LOW_SPACE = "disk-space-low";
+  static final String FOREIGN_READER = "foreign-reader";
+  private static final String FAILING_STEP = "storage-fault";
+  private static final String NO_SPACE = "database-disk-full";
+  private static final String OUTRUN = "outrun-member-";
+
+  static Map<String, String> findingsOf(ReplicaNotes notes) {
+    Map<String, String> findings = new TreeMap<>();
+    StorageFault fault = notes.fault();
+    if (fault != null) {
+      findings.put(DISK_FAILING.toString(), fault.detail());
+      findings.put(FAILING_STEP, fault.step().name());
+      if (fault.isDiskFull()) {
+        findings.put(NO_SPACE, "");
+      }
+    }
+    DiskUse disk = notes.disk().get();
+    if (disk.free() < disk.needed()) {
+      findings.put(
+          LOW_SPACE,
+          "%s MiB of disk space are free, and a catch-up, a backup or a large command can need %s MiB"
+              .formatted(disk.free() >> 20, (disk.needed() >> 20) + 1));
+    }
+    if (notes.hasForeignReader()) {
+      findings.put(FOREIGN_READER, "");
+    }
+    notes.outrunMembers().forEach(member -> findings.put(OUTRUN + member, ""));
+    return findings;
+  }
+
+  /** The replicas of a host share one disk, so one of them speaks for all. */
+  static Stream<String> noticeOf(HostReport report) {
+    return report.replicas.stream()
+        .filter(replica -> replica.findings().containsKey(LOW_SPACE))
+        .limit(1)
+        .map(
+            replica ->
+                "host %s: %s; enlarge the volume (see docs/4-operate/runbook.md#disk-space-is-low)"
+                    .formatted(report.host(), replica.findings().get(LOW_SPACE)));
+  }
+
+  void addNotices(List<String> notices) {
+    String name = Step.named("group", List.of(group.id));
+    for (long host : group.hosts(each -> each.findings().containsKey(FOREIGN_READER))) {
+      notices.add(
+          "%s: another program holds a read transaction on host %s, so SQLite's WAL grows without bound; end that reader (see docs/4-operate/runbook.md#disk-space-is-low)"
+              .formatted(name, host));
+    }
+    for (long host : group.hosts(this::isOutrun)) {
+      notices.add(
+          "%s: host %s falls behind while it catches up; the leader's log says why"
+              .formatted(name, host));
+    }
+  }
+
+  void findFaults() {
+    List<ReplicaReport> full =
+        group.current.stream().filter(each -> each.findings().containsKey(NO_SPACE)).toList();
+    List<Long> hosts = full.stream().map(ReplicaReport::host).toList();
+    if (!full.isEmpty()) {
+      String detail =
+          full.stream()
+              .map(each -> "host " + each.host() + ": " + each.detail(DISK_FAILING))
+              .collect(Collectors.joining("; "));
+      group.add(DISK_FULL, hosts, detail, group.step(Action.FREE_SPACE, hosts));
+    }
+    group.report(DISK_FULL, Action.FREE_SPACE);
+    if (full.isEmpty() && group.hosts(each -> each.has(DISK_FULL)).isEmpty()) {
+      group.report(DISK_FAILING, Action.CHECK_DISK);
+    }
+    List<Long> running = group.voters.stream().filter(host -> !service.isDown(host)).toList();
+    if (!running.isEmpty() && group.hosts(StorageRules::isStuck).containsAll(running)) {
+      Step next =
+          full.isEmpty()
+              ? group.step(Action.CHECK_DISK, running)
+              : group.step(Action.FREE_SPACE, hosts);
+      group.add(ProblemKind.GROUP_BLOCKED, running, group.latest.detail(DISK_FAILING), next);
+    }
+  }
+
+  private static boolean failsAt(ReplicaReport replica, StorageFault.Step step) {
+    return step.name().equals(replica.findings().get(FAILING_STEP));
+  }
+
+  private static boolean isStuck(ReplicaReport replica) {
+    return replica.findings().containsKey(FAILING_STEP)
+        && !failsAt(replica, StorageFault.Step.SUPPLY);
+  }
+
+  private boolean isOutrun(ReplicaReport replica) {
+    return group.latest.findings().containsKey(OUTRUN + replica.host());
+  }
+
+  /**
+   * Whether it cannot get the state after which the leader's log begins, and so commits nothing.
+   */
+  boolean lacksLog(ReplicaReport replica) {
+    return failsAt(replica, StorageFault.Step.FETCH)
+        && replica.last().index() < group.latest.applied();
+  }
+
+  /** False for a member that cannot apply or catch up, and so could not replace another. */
+  boolean isSound(long host) {
+    ReplicaReport replica = group.replicaOn(host);
+    return replica == null
+        || (!isStuck(replica)
+            && !isOutrun(replica)
+            && replica.haltedAt() == 0
+            && !replica.has(ProblemKind.REPAIR_BLOCKED)
+            && !ProgressRules.isStalled(replica));
+  }
+}
