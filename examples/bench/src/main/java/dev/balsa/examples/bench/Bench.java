@@ -24,6 +24,7 @@ import picocli.CommandLine.Spec;
       ColdStartCommand.class,
       CopyCommand.class,
       GrownCommand.class,
+      OrdersCommand.class,
       CoreCommand.class,
       DayCommand.class,
       ExpiryCommand.class,

@@ -58,6 +58,9 @@ final class GrownCommand implements Callable<Integer> {
           "Run the members on these jars of another release. One without reports runs them as queries.")
   private @Nullable String release;
 
+  @Option(names = "--long-transactions", description = "Let the machines use long transactions.")
+  private boolean hasLongTransactions;
+
   @Mixin private SizeReport report;
   @Spec private CommandSpec spec;
 
@@ -70,7 +73,8 @@ final class GrownCommand implements Callable<Integer> {
           spec.commandLine(), "--steps must be among " + GrownBenchmark.STEPS + ", not " + steps);
     }
     var setup =
-        new GrownBenchmark.Setup(MemberJvm.classPath(release), steps, Duration.ofSeconds(seconds));
+        new GrownBenchmark.Setup(
+            MemberJvm.classPath(release), steps, Duration.ofSeconds(seconds), hasLongTransactions);
     report.run(
         spec,
         sizes,

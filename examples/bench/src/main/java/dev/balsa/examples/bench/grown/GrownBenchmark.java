@@ -5,26 +5,13 @@ import dev.balsa.examples.bench.measure.BenchException;
 import dev.balsa.examples.bench.measure.Figures;
 import dev.balsa.examples.bench.measure.MemberJvm;
 import dev.balsa.examples.bench.measure.Questions;
-import dev.balsa.examples.kv.launcher.LocalCluster;
-import dev.balsa.examples.kv.trial.Ports;
-import dev.balsa.remote.RemoteClient;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
-import java.util.UUID;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /** One run of {@code bench grown}, at one size. */
@@ -34,7 +21,8 @@ public final class GrownBenchmark implements AutoCloseable {
   public static final List<String> STEPS =
       List.of("nothing", "report", "backup", "catch-up", "check", "runaway");
 
-  private static final int MEMBERS = 3;
+  private static final int MEMBERS = OrderCluster.MEMBERS;
+  private static final int OUTSTANDING = 256;
   private static final Duration LONGEST_STEP = Duration.ofMinutes(30);
 
   /**
@@ -43,33 +31,36 @@ public final class GrownBenchmark implements AutoCloseable {
    * @param classPath of the members
    * @param period the length of "nothing", of a runaway report, and of the time after each step
    */
-  public record Setup(String classPath, List<String> steps, Duration period) {}
+  public record Setup(
+      String classPath, List<String> steps, Duration period, boolean hasLongTransactions) {}
 
   private final Setup setup;
   private final int orders;
-  private final Path directory;
+  private final OrderCluster cluster;
   private final Figures figures;
   private final PrintWriter progress;
-  private final String founders = String.join(",", MemberJvm.reserveAddresses(MEMBERS));
-  private final List<String> addresses =
-      Stream.generate(() -> "127.0.0.1:" + Ports.reserve(1)).limit(MEMBERS).toList();
-  private final MemberJvm[] members = new MemberJvm[MEMBERS];
+  private final MemberJvm[] members;
 
   public GrownBenchmark(Setup setup, int orders, Path parent, Figures figures, PrintWriter progress)
       throws IOException {
     this.setup = setup;
     this.orders = orders;
-    this.directory = Files.createDirectories(parent.resolve("size-" + orders));
+    this.cluster =
+        new OrderCluster(
+            parent.resolve("size-" + orders), setup.classPath, setup.hasLongTransactions);
+    this.members = cluster.members;
     this.figures = figures;
     this.progress = progress;
   }
 
   public void run() throws IOException, InterruptedException {
-    startFilled();
-    try (var client = newClient(Duration.ofSeconds(30));
-        OrderLoad load = new OrderLoad(client)) {
-      var unused = load.saturate(setup.period.multipliedBy(2)); // warms up the JIT compiler
-      double capacity = load.saturate(setup.period);
+    cluster.startFilled(orders);
+    add("database, MB", Files.size(cluster.databaseOf(0)) / 1e6);
+    try (var client = cluster.newClient(Duration.ofSeconds(30));
+        OrderLoad load = new OrderLoad(client, OrderMix.READS)) {
+      var unused =
+          load.saturate(OUTSTANDING, setup.period.multipliedBy(2)); // warms up the JIT compiler
+      double capacity = load.saturate(OUTSTANDING, setup.period);
       add("capacity, orders/s", capacity);
       load.start(capacity / 4);
       Thread.sleep(setup.period.toMillis() / 2);
@@ -89,73 +80,6 @@ public final class GrownBenchmark implements AutoCloseable {
     }
   }
 
-  /** Commands would take hours, so the members get copies of one file while they are stopped. */
-  private void startFilled() throws IOException, InterruptedException {
-    startAll();
-    stopAll();
-    try {
-      Orders.fill(databaseOf(0), orders);
-    } catch (SQLException e) {
-      throw new IOException("cannot fill the database: " + e.getMessage(), e);
-    }
-    for (int member = 0; member < MEMBERS; member++) {
-      Path file = databaseOf(member);
-      Files.deleteIfExists(Path.of(file + "-wal"));
-      Files.copy(databaseOf(0), file, StandardCopyOption.REPLACE_EXISTING);
-      try (FileChannel written = FileChannel.open(file, StandardOpenOption.WRITE)) {
-        written.force(true);
-      }
-    }
-    add("database, MB", Files.size(databaseOf(0)) / 1e6);
-    startAll();
-  }
-
-  private Path databaseOf(int member) {
-    return MemberJvm.directory(directory, member + 1).resolve("machines/group-1/data/state.sqlite");
-  }
-
-  private void startAll() throws IOException, InterruptedException {
-    for (int member = 0; member < MEMBERS; member++) {
-      start(member);
-    }
-    try (var client = newClient(LONGEST_STEP)) {
-      // After a command, the founding adds no entry that only some members could have.
-      var unused = client.execute(new Orders.Place(UUID.randomUUID(), 0)).get(5, TimeUnit.MINUTES);
-    } catch (ExecutionException | TimeoutException e) {
-      throw new BenchException("the members do not serve: " + e);
-    }
-    for (MemberJvm member : members) {
-      Questions.await("the members to serve", () -> member.ask("serves") == 1);
-    }
-  }
-
-  private void start(int member) throws IOException {
-    // With a short log, a member that was away needs a checkpoint. Checks run only as a step.
-    List<String> settings =
-        List.of(
-            "--members=" + founders,
-            "--remote.bind=" + addresses.get(member),
-            "--node.trailing-entries=100",
-            "--node.state-check-interval=0s");
-    members[member] =
-        new MemberJvm(
-            GrownMember.class.getName(),
-            setup.classPath,
-            member + 1,
-            directory,
-            List.of("-Xmx256m"),
-            settings);
-  }
-
-  private RemoteClient<Orders.Place, Long, Orders.Query, Long> newClient(
-      Duration timeout, int first) {
-    return RemoteClient.builder(addresses.get(first)).timeout(timeout).build(Orders.PROTOCOL);
-  }
-
-  private RemoteClient<Orders.Place, Long, Orders.Query, Long> newClient(Duration timeout) {
-    return newClient(timeout, 0);
-  }
-
   /** Reports and backups run on the leader, where they can delay writes most. */
   private void take(String step) throws IOException, InterruptedException {
     Questions.await("a leader", () -> members[0].ask("leader") > 0);
@@ -170,7 +94,7 @@ public final class GrownBenchmark implements AutoCloseable {
   }
 
   private void report(int member, boolean isRunaway) {
-    try (var client = newClient(isRunaway ? setup.period : LONGEST_STEP, member)) {
+    try (var client = cluster.newClient(isRunaway ? setup.period : LONGEST_STEP, member)) {
       Throwable failure =
           client.query(new Orders.Analysis(isRunaway)).handle((sum, thrown) -> thrown).join();
       require(isRunaway || failure == null, "the report has failed: " + failure);
@@ -183,7 +107,7 @@ public final class GrownBenchmark implements AutoCloseable {
     for (int i = 1; i < MEMBERS; i++) {
       var unused = members[(follower + i) % MEMBERS].ask("snapshot");
     }
-    start(follower);
+    cluster.start(follower);
     long start = System.nanoTime();
     while (members[follower].ask("serves") == 0) {
       require(System.nanoTime() - start < LONGEST_STEP.toNanos(), "the member does not catch up");
@@ -203,13 +127,8 @@ public final class GrownBenchmark implements AutoCloseable {
     progress.printf(Locale.ROOT, "%s orders: %s: %.0f%n", orders, name, value);
   }
 
-  private void stopAll() {
-    Stream.of(members).filter(Objects::nonNull).forEach(MemberJvm::close);
-  }
-
   @Override
   public void close() throws IOException {
-    stopAll();
-    LocalCluster.deleteTree(directory);
+    cluster.close();
   }
 }

@@ -40,6 +40,10 @@ final class GrownMember implements Questions.Handler {
               .handle((index, failure) -> failure == null && server.isReady() ? 1 : 0)
               .join();
       case "leader" -> node.status().leader();
+      case "lead" ->
+          node.status().leader() == numbers[0]
+              ? 1
+              : node.transferLeadership(numbers[0]).handle((done, failure) -> 0).join();
       case "term" -> node.status().hardState().term();
       case "snapshot" -> node.takeSnapshot().join();
       case "installed" -> node.metrics().snapshotsInstalled.value();

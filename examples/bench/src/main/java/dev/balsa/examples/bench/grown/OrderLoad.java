@@ -14,53 +14,62 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.NullMarked;
 
-/** Sends orders at a fixed rate, and a point read with every tenth. Safe for any thread. */
+/** Sends orders at a fixed rate, or as fast as they are answered. Safe for any thread. */
 @NullMarked
 final class OrderLoad implements AutoCloseable {
   private static final int ORDERS_PER_READ = 10;
-  private static final int OUTSTANDING = 256;
+  private static final int ORDERS_PER_REJECTION = 100;
+  private static final UUID DUPLICATE = new UUID(0, 0);
 
   final AtomicLong failedWrites = new AtomicLong();
   final AtomicLong failedReads = new AtomicLong();
 
   private final RemoteClient<Orders.Place, Long, Orders.Query, Long> client;
-  private final AtomicLong sent = new AtomicLong();
+  private final OrderMix mix;
+  final AtomicLong sent = new AtomicLong();
   private final AtomicLong slowestNanos = new AtomicLong();
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
 
-  OrderLoad(RemoteClient<Orders.Place, Long, Orders.Query, Long> client) {
+  OrderLoad(RemoteClient<Orders.Place, Long, Orders.Query, Long> client, OrderMix mix) {
+    this.mix = mix;
     this.client = client;
   }
 
   private CompletableFuture<?> send() {
     Random random = ThreadLocalRandom.current();
     int customer = random.nextInt(Orders.CUSTOMERS);
-    if (sent.incrementAndGet() % ORDERS_PER_READ == 0) {
+    long number = sent.incrementAndGet();
+    if (mix == OrderMix.READS && number % ORDERS_PER_READ == 0) {
       var unused =
           client
               .query(new Orders.Balance(customer))
               .exceptionally(failure -> failedReads.incrementAndGet());
     }
     long start = System.nanoTime();
-    return client
-        .execute(new Orders.Place(new UUID(random.nextLong(), random.nextLong()), customer))
+    boolean isDuplicate = mix == OrderMix.REJECTIONS && number % ORDERS_PER_REJECTION == 0;
+    var order =
+        new Orders.Place(
+            isDuplicate ? DUPLICATE : new UUID(random.nextLong(), random.nextLong()), customer);
+    return (mix == OrderMix.KEYS
+            ? client.proposeOnce(order.id().toString(), order)
+            : client.execute(order))
         .handle(
             (result, failure) -> {
-              failedWrites.addAndGet(failure == null ? 0 : 1);
+              failedWrites.addAndGet(failure == null || isDuplicate ? 0 : 1);
               return slowestNanos.accumulateAndGet(System.nanoTime() - start, Math::max);
             });
   }
 
   /** Sends as much as the cluster takes, and returns the orders per second. */
-  double saturate(Duration time) throws InterruptedException {
-    Semaphore places = new Semaphore(OUTSTANDING);
+  double saturate(int outstanding, Duration time) throws InterruptedException {
+    Semaphore places = new Semaphore(outstanding);
     long before = sent.get();
     long start = System.nanoTime();
     while (System.nanoTime() - start < time.toNanos()) {
       places.acquire();
       var unused = send().thenRun(places::release);
     }
-    places.acquire(OUTSTANDING);
+    places.acquire(outstanding);
     return (sent.get() - before) * 1e9 / (System.nanoTime() - start);
   }
 

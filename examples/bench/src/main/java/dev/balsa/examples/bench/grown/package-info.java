@@ -1,3 +1,3 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Measures how long writes wait beside work on a whole, large SQLite database. */
+/** Measures a large SQLite database: its throughput, and writes beside work on all of it. */
 package dev.balsa.examples.bench.grown;
