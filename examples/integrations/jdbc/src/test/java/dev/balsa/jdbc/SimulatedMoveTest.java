@@ -3,6 +3,7 @@ package dev.balsa.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedStateMachine;
@@ -78,7 +79,9 @@ class SimulatedMoveTest {
 
     @Override
     protected void importState(DataInputStream state) throws IOException {
-      Codec.of(State.class).read(state).counts().forEach(this::insert);
+      try (state) {
+        Codec.of(State.class).read(state).counts().forEach(this::insert);
+      }
     }
   }
 
@@ -144,6 +147,8 @@ class SimulatedMoveTest {
                 super.insert(name, 0);
               }
             };
+    assertThatThrownBy(moveTo(forgetful)::checkWithoutFaults)
+        .hasMessageContainingAll("after 1 step", "has imported another state");
     assertThat(violationOf(forgetful))
         .contains("has imported another state", "only after the import: ", "counts|name");
   }

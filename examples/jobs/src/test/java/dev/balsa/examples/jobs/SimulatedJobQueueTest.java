@@ -133,6 +133,7 @@ class SimulatedJobQueueTest {
         Simulation.of(JobQueue::new, Jobs.PROTOCOL.commands(), SimulatedJobQueueTest::anyCommand)
             .query(queue -> queue.count(Jobs.State.WAITING))
             .failOnWarnings()
+            .fromVersion(1)
             .seeds(2)
             .check();
 

@@ -18,6 +18,7 @@ import dev.balsa.raft.simulator.search.LogEntry;
 import dev.balsa.raft.simulator.search.MachineSpec;
 import dev.balsa.raft.simulator.search.OutcomeCounts;
 import dev.balsa.raft.simulator.search.QueryDraw;
+import dev.balsa.raft.simulator.search.Workflows;
 import dev.balsa.raft.simulator.service.CallLedger;
 import dev.balsa.raft.simulator.service.Conversation;
 import dev.balsa.raft.simulator.service.Instance;
@@ -40,7 +41,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -69,11 +69,10 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
   private final Timeline timeline;
   private @Nullable World<Applied<R>> world;
   private boolean hasComparedStates;
-  private boolean hasImported;
 
   ReferenceConversation(
       MachineSpec<R, M> spec,
-      @Nullable Supplier<? extends TypedMachine<?, ?>> olderMachines,
+      Workflows learned,
       Codec<C> codec,
       Draw.Generator<C> generator,
       Rollout<Applied<R>> rollout,
@@ -85,10 +84,15 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
     this.rollout = rollout;
     this.reference =
         new ReferenceCheck<>(
-            spec.machines(), olderMachines, spec.rules(), spec.warnings(), verdict);
+            spec.machines(),
+            spec.older() == null ? null : spec.older().machines(),
+            spec.rules(),
+            spec.warnings(),
+            verdict);
     this.earlier =
         new EarlierResults(reference.machine().machineControl().orElseThrow()::nowMillis);
     earlier.begin(seed);
+    earlier.guideBy(learned.newGuide());
     this.outcomes = outcomes;
     this.timeline = new Timeline(reference.machine());
     this.ledger = new CallLedger(verdict);
@@ -97,7 +101,7 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
   /** Call it before the first event. */
   void begin(World<Applied<R>> started) {
     world = started;
-    rollout.begin(started);
+    rollout.begin(started, reference::hasData);
   }
 
   Timeline timeline() {
@@ -172,7 +176,6 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
 
   @Override
   public void onImported(ObservedStateMachine<Applied<R>> member, long lastCommand) {
-    hasImported = true;
     reference.checkImport(member, lastCommand);
   }
 
@@ -183,7 +186,7 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
       return ""; // it has no snapshot to fall back on; the report says that states were not
       // compared
     }
-    hasComparedStates = true;
+    hasComparedStates = reference.hasHadData();
     return text;
   }
 
@@ -212,21 +215,24 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
 
   @Override
   public List<String> checks() {
+    if (!reference.hasHadData()) {
+      return List.of(Check.REFERENCE.missed());
+    }
     List<String> marks = new ArrayList<>();
     marks.add(Check.REFERENCE.made());
     marks.add(reference.hasInvariants() ? Check.INVARIANTS.made() : Check.MODEL.missed());
-    marks.add(Check.QUERIES.madeIf(reference.hasReadings()));
+    marks.add(Check.QUERIES.madeIf(reference.hasReadData()));
     marks.add(Check.STATES.madeIf(hasComparedStates));
     if (reference.hasTwin()) {
       marks.add(Check.TWIN.made());
     }
     if (rollout.isMove()) {
-      marks.add(Check.MOVE.madeIf(hasImported && rollout.isComplete()));
+      marks.add(Check.MOVE.madeIf(reference.hasImportedData() && rollout.isComplete()));
     } else if (rollout.hasOlderCode() || rollout.hasVersions()) {
-      marks.add(Check.UPGRADE.madeIf(rollout.hasOlderCode() && rollout.isComplete()));
+      marks.add(Check.UPGRADE.madeIf(rollout.hasUpgradedOnData()));
     }
     if (rollout.hasVersions()) {
-      marks.add(Check.RAISE.madeIf(rollout.isComplete()));
+      marks.add(Check.RAISE.madeIf(reference.hasRaisedOnData()));
     }
     return marks;
   }

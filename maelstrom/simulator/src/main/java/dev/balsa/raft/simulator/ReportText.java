@@ -7,12 +7,15 @@ import dev.balsa.raft.simulator.search.OutcomeCounts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
 /** Prints a {@link SimulationReport}: first what was tested, then what was not. */
 @NullMarked
 final class ReportText {
   private static final int NAMED_FAULTS = 4;
+  private static final int FEW_SUCCESSES = 10;
+  private static final int RARE_ONE_IN = 10;
 
   private final SimulationReport report;
   private final List<String> lines = new ArrayList<>();
@@ -76,6 +79,12 @@ final class ReportText {
       }
     }
     addList("Commands that never ran: ", unsent);
+    addList(
+        "Note: these hardly ever succeeded, so choose their values: ",
+        report.outcomes().entrySet().stream()
+            .filter(type -> OutcomeCounts.isRare(type.getValue(), FEW_SUCCESSES, RARE_ONE_IN))
+            .map(Map.Entry::getKey)
+            .toList());
   }
 
   private void addChecks() {

@@ -123,11 +123,13 @@ public record SeedResult(
     if (!faults.needsLeaderChange() && (faults.enabled().isEmpty() || !nemesis.begun().isEmpty())) {
       marks.add(Marks.ON_TARGET);
     }
-    if (world instanceof World<?> service) {
+    // Without a command, all states were empty.
+    if (world instanceof World<?> service && service.figures().acknowledged() > 0) {
       marks.addAll(service.conversation().checks());
     }
     if (judgement.isUndecided()) {
       marks.add(Marks.UNDECIDED);
+      marks.remove(Check.MODEL.made());
     }
     SortedMap<String, Long> counts = new TreeMap<>(faults(nemesis));
     counts.putAll(world.levels().events());
@@ -169,7 +171,12 @@ public record SeedResult(
     SortedMap<String, Long> all = new TreeMap<>(faults);
     all.putAll(counts);
     SortedSet<String> reached = new TreeSet<>(marks);
-    reached.addAll(List.of(Check.MODEL.made(), Check.STATES.made()));
+    if (acknowledged > 0) {
+      reached.addAll(List.of(Check.MODEL.made(), Check.STATES.made()));
+    }
+    if (marks.contains(Marks.UNDECIDED)) {
+      reached.remove(Check.MODEL.made());
+    }
     counts.forEach((kind, count) -> reached.add(count == 0 ? Marks.NO_EFFECT + kind : kind));
     SHARDED_NAMES.forEach(
         (name, kinds) -> {

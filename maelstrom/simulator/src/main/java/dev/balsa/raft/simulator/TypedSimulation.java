@@ -16,9 +16,11 @@ import dev.balsa.raft.simulator.search.Counterexample;
 import dev.balsa.raft.simulator.search.Draw;
 import dev.balsa.raft.simulator.search.EarlierResults;
 import dev.balsa.raft.simulator.search.MachineSpec;
+import dev.balsa.raft.simulator.search.OldRelease;
 import dev.balsa.raft.simulator.search.OutcomeCounts;
 import dev.balsa.raft.simulator.search.QueryDraw;
 import dev.balsa.raft.simulator.search.Search;
+import dev.balsa.raft.simulator.search.Workflows;
 import dev.balsa.raft.simulator.service.Reference;
 import dev.balsa.raft.simulator.service.Rule;
 import dev.balsa.raft.simulator.service.Values;
@@ -58,7 +60,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Replicas are also compared by {@code state()}, or by the {@code describeState()} of a machine
  * with a database. One on the heap is also restored from a snapshot at every command. A {@code
- * Versioned} machine is raised to its version during each run.
+ * Versioned} machine is raised to its version during each run; see {@link #fromVersion}.
  *
  * <p><b>Threads.</b> For one thread; runs in the calling one.
  *
@@ -126,9 +128,15 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
   /** The lowest application version that a command of the generator needs. */
   private final int lowestVersion;
 
-  private @Nullable Supplier<? extends TypedMachine<?, ?>> olderMachines;
+  private @Nullable OldRelease<?, ?> oldRelease;
   private Rollout.@Nullable Code<Applied<R>> older;
   private boolean isMove;
+
+  /** 0 unless the test names one. */
+  private int oldestVersion;
+
+  /** What the last search has learned. */
+  private @Nullable Workflows learned;
 
   /** Derives the commands if {@code written} is null. */
   TypedSimulation(
@@ -227,7 +235,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
    */
   public TypedSimulation<C, R, M> query(Query<? super M> query) {
     Objects.requireNonNull(query, "query");
-    QueryDraw<M> fixed = new QueryDraw<>("query " + (queries.size() + 1), null, query::ask);
+    QueryDraw<M> fixed = new QueryDraw<>("query " + (queries.size() + 1), null, null, query::ask);
     queries.add((random, earlier, context) -> fixed);
     return this;
   }
@@ -243,7 +251,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
       Handler<? super M, Q> handler, Function<Chance, ? extends Q> requests) {
     Objects.requireNonNull(handler, "handler");
     Objects.requireNonNull(requests, "requests");
-    return addQueries(handler, TypedSimulation.<Q>adapt(requests));
+    return addQueries(handler, null, TypedSimulation.<Q>adapt(requests));
   }
 
   /**
@@ -260,19 +268,21 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
     // The search seeds queries by the log index alone, so every run would ask the same ones.
     return addQueries(
         handler,
+        codec,
         (random, earlier, context) ->
             requests.next(
                 SeededRandom.ofSeed(random.nextLong() + context.runSeed()), earlier, context));
   }
 
   private <Q> TypedSimulation<C, R, M> addQueries(
-      Handler<? super M, Q> handler, Draw.Generator<Q> requests) {
+      Handler<? super M, Q> handler, @Nullable Codec<Q> requestCodec, Draw.Generator<Q> requests) {
     String name = "query " + (queries.size() + 1);
     queries.add(
         (random, earlier, context) -> {
           Q request = requests.next(random, earlier, context);
           Objects.requireNonNull(request, "the generator returned null");
-          return new QueryDraw<>(name, request, machine -> handler.answer(machine, request));
+          return new QueryDraw<>(
+              name, request, requestCodec, machine -> handler.answer(machine, request));
         });
     return this;
   }
@@ -379,9 +389,46 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
           "only the old machine has a database, and a machine on the heap cannot read its state; simulate each by itself");
     }
     requireCommandsFor(version, "old machine");
-    olderMachines = oldMachines;
+    oldRelease = new OldRelease<>(oldMachines, version, null);
     isMove = wasOnHeap && !staysOnHeap;
     older = new Rollout.Code<>(() -> (TypedMachine<?, R>) oldMachines.get(), version);
+    return this;
+  }
+
+  /**
+   * As {@link #upgradeFrom(Supplier)}. Until the upgrade, the search also sends the old machine
+   * each generated query that it can decode, and requires the same answer. Components that an
+   * answer has gained are ignored.
+   *
+   * @param oldQueries the old release's codec of queries
+   */
+  public <O extends TypedMachine<?, ?>, Q> TypedSimulation<C, R, M> upgradeFrom(
+      Supplier<O> oldMachines, Handler<? super O, Q> oldHandler, Codec<Q> oldQueries) {
+    var answers =
+        new OldRelease.Answers<O, Q>(
+            Objects.requireNonNull(oldQueries, "oldQueries"), oldHandler::answer);
+    upgradeFrom(oldMachines);
+    oldRelease = new OldRelease<>(oldMachines, Objects.requireNonNull(older).version(), answers);
+    return this;
+  }
+
+  /**
+   * Names the oldest application version that is still deployed. Runs then begin at that version or
+   * a later one, and raise it midway, on the state that commands have built. By default a machine
+   * with migrations runs them before its first command, and so never meets its old schema.
+   *
+   * <p>A migration that the drawn rows refuse fails the test, unless you {@link #allow} it, as with
+   * {@code "the migration to version 2 is refused"}.
+   *
+   * @throws IllegalArgumentException unless it is from 1 to the machine's supported version
+   */
+  public TypedSimulation<C, R, M> fromVersion(int version) {
+    if (version < 1 || version > current.version()) {
+      throw new IllegalArgumentException(
+          "the version must be from 1 to supportedVersion()=%s, but is %s; pass the oldest that is deployed"
+              .formatted(current.version(), version));
+    }
+    oldestVersion = version;
     return this;
   }
 
@@ -437,8 +484,8 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
 
   /**
    * Scans the machine's class files, searches without faults, and runs all seeds. If the system
-   * property {@value Simulation#SEED_PROPERTY} names a seed, that one runs once, without the search
-   * and without shrinking.
+   * property {@value Simulation#SEED_PROPERTY} names a seed, that one runs once, without the
+   * search's findings and without shrinking.
    *
    * @return a report whose text says what was tested, and what was not
    * @throws SimulationFailure at the first run that violates a property
@@ -488,13 +535,41 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
   }
 
   private void prepareGenerators() {
+    if (older != null && older.version() < oldestVersion) {
+      throw new IllegalArgumentException(
+          "fromVersion(%s) is above version %s of the old machine; pass the deployed release to upgradeFrom"
+              .formatted(oldestVersion, older.version()));
+    }
     derived.forEach(DerivedGenerator::prepare);
     replacements.requireAllUsed();
   }
 
   private Search<C, R, M> newSearch(OutcomeCounts outcomes) {
-    int olderVersion = older == null ? 0 : older.version();
-    return new Search<>(spec(), codec, generator, olderVersion, derivesCommands, outcomes);
+    Search<C, R, M> search = new Search<>(spec(), codec, generator, derivesCommands, outcomes);
+    learned = search.workflows();
+    return search;
+  }
+
+  /** A seed that runs alone must draw the same commands as it does after the search. */
+  private Workflows learn() {
+    if (learned == null && derivesCommands) {
+      var unused = newSearch(new OutcomeCounts()).run(settings.firstSeed());
+    }
+    return Objects.requireNonNullElseGet(learned, Workflows::new);
+  }
+
+  /**
+   * With an old release, the highest version that still leaves a raise. Otherwise the seeds take
+   * turns.
+   */
+  private int firstVersion(long seed) {
+    int choices = current.version() - oldestVersion;
+    if (oldestVersion == 0 || choices == 0) {
+      return oldestVersion;
+    }
+    return older == null
+        ? oldestVersion + Math.floorMod(seed - 1, choices)
+        : Math.min(older.version(), current.version() - 1);
   }
 
   private static boolean isReplay() {
@@ -577,7 +652,8 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
   }
 
   private MachineSpec<R, M> spec() {
-    return new MachineSpec<>(machines, invariants, queries, warnings, !derived.isEmpty());
+    return new MachineSpec<>(
+        machines, invariants, queries, warnings, !derived.isEmpty(), oldestVersion, oldRelease);
   }
 
   private SimulationReport checkSeeds(OutcomeCounts outcomes) {
@@ -596,7 +672,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
 
   /**
    * Runs one seed, and returns its result also if it violates a property. Unlike {@link #check}, it
-   * does not scan, search or shrink.
+   * does not scan or shrink. With derived commands it searches once, only to learn their order.
    */
   public SeedResult run(long seed) {
     prepareGenerators();
@@ -604,10 +680,10 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
   }
 
   private FailedSeed.Run run(Simulation<Applied<R>> simulation, long seed, OutcomeCounts outcomes) {
-    Rollout<Applied<R>> rollout = new Rollout<>(older, current, isMove, lowestVersion);
+    Rollout<Applied<R>> rollout =
+        new Rollout<>(older, current, isMove, lowestVersion, firstVersion(seed), warnings);
     try (var conversation =
-        new ReferenceConversation<>(
-            spec(), olderMachines, codec, generator, rollout, outcomes, seed)) {
+        new ReferenceConversation<>(spec(), learn(), codec, generator, rollout, outcomes, seed)) {
       SeedResult result =
           simulation.run(seed, rollout::newMachine, conversation, conversation::begin);
       return new FailedSeed.Run(result, conversation.timeline());

@@ -73,6 +73,14 @@ public interface MigrationControl {
   /** Whether this code has migrations, and the group is new and still at version 1. */
   boolean awaitsFirstRaise();
 
+  /** The highest version to which a new group raises itself. */
+  default int firstRaiseLimit() {
+    return Integer.MAX_VALUE;
+  }
+
+  /** Lets a simulated group begin as one that an earlier release has founded. Before the start. */
+  default void limitFirstRaise(int version) {}
+
   /** The command after which {@link #awaitsFirstRaise} also survives a restart. */
   byte[] newGroupEntry();
 

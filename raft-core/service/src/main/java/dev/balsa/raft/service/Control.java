@@ -427,4 +427,14 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
   public long deadlineMillis() {
     return publishedDeadline;
   }
+
+  @Override
+  public boolean canDecode(byte[] command) {
+    try {
+      var unused = machine.commandCodec().decode(command);
+      return true;
+    } catch (IOException | RuntimeException unknown) {
+      return false;
+    }
+  }
 }

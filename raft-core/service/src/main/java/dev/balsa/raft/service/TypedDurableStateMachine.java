@@ -249,7 +249,12 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
       throws Exception {
     aroundImport(
         () -> {
-          readingSnapshot(() -> importState(in));
+          DataInputStream unclosable =
+              new DataInputStream(in) {
+                @Override
+                public void close() {}
+              };
+          readingSnapshot(() -> importState(unclosable));
           // A codec that is not the old machine's can return a part of the state without an error.
           if (in.read() >= 0) {
             throw new IOException(

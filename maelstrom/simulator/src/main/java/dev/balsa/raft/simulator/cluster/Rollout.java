@@ -4,7 +4,9 @@ package dev.balsa.raft.simulator.cluster;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.lint.Warnings;
 import dev.balsa.raft.simulator.time.SeededRandom;
+import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.util.ArrayDeque;
 import java.util.Collections;
@@ -12,6 +14,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -39,11 +42,18 @@ public final class Rollout<R> {
   private final boolean hasOlderCode;
   private final boolean isMove;
   private final int lowestVersion;
+  private final int firstVersion;
+  private final Warnings warnings;
   private final Queue<Stage<R>> stages = new ArrayDeque<>();
   private final Set<StateMachine<R>> ofOlderCode =
       Collections.newSetFromMap(new IdentityHashMap<>());
   private Code<R> deployed;
   private int version = 1;
+  private boolean isRefused;
+  private BooleanSupplier hasData = () -> false;
+
+  /** Whether each release so far has run on a state with data. */
+  private boolean hasDeployedOnData = true;
 
   /** The member that was asked for a snapshot in the last step, and moves in the next. */
   private @Nullable SimulatedMember<R> nextToMove;
@@ -53,8 +63,17 @@ public final class Rollout<R> {
    *
    * @param isMove whether the older code is on the heap, and the current code has a database
    * @param lowestVersion below this application version the clients have no command to send
+   * @param firstVersion that of the group until the raise; 0 for the one that its code chooses
    */
-  public Rollout(@Nullable Code<R> older, Code<R> current, boolean isMove, int lowestVersion) {
+  public Rollout(
+      @Nullable Code<R> older,
+      Code<R> current,
+      boolean isMove,
+      int lowestVersion,
+      int firstVersion,
+      Warnings warnings) {
+    this.firstVersion = firstVersion;
+    this.warnings = warnings;
     this.isMove = isMove;
     this.current = current;
     this.hasOlderCode = older != null;
@@ -62,7 +81,7 @@ public final class Rollout<R> {
     this.deployed = older == null ? current : older;
     if (older != null) {
       for (Code<R> code : isMove ? List.of(older) : List.of(older, current, older)) {
-        stages.add(new Stage<>(code, older.version()));
+        stages.add(new Stage<>(code, firstVersion > 0 ? firstVersion : older.version()));
       }
     }
     stages.add(new Stage<>(current, current.version()));
@@ -71,6 +90,13 @@ public final class Rollout<R> {
   /** The machine for a member that starts now. */
   public StateMachine<R> newMachine() {
     StateMachine<R> machine = deployed.machines().get();
+    if (firstVersion > 0) {
+      machine
+          .machineControl()
+          .flatMap(MachineControl::migrationControl)
+          .orElseThrow()
+          .limitFirstRaise(firstVersion);
+    }
     if (!deployed.equals(current)) {
       ofOlderCode.add(machine);
     }
@@ -98,6 +124,11 @@ public final class Rollout<R> {
     return stages.isEmpty();
   }
 
+  /** Whether members have been upgraded, rolled back and upgraded again, each time with data. */
+  public boolean hasUpgradedOnData() {
+    return hasOlderCode && (isComplete() || isRefused) && hasDeployedOnData;
+  }
+
   /** The highest application version that a member has been seen to use. */
   public int version() {
     return version;
@@ -109,7 +140,8 @@ public final class Rollout<R> {
   }
 
   /** The first steps are left out, so that the old code and version get commands too. */
-  public void begin(World<R> world) {
+  public void begin(World<R> world, BooleanSupplier stateHasData) {
+    hasData = stateHasData;
     SeededRandom chance = world.chance().fork("rollout");
     long stepNanos = Math.max(MIN_STEP_NANOS, world.setup().durationNanos() / STEPS);
     long delay = blocksCommands() ? 0 : chance.between(STEPS / 10, STEPS / 3) * stepNanos;
@@ -138,8 +170,9 @@ public final class Rollout<R> {
       // Without a command, newer code would take the group for new, and migrate before the
       // rollback.
       stages.remove();
+      hasDeployedOnData &= isComplete() || (!up.isEmpty() && hasData.getAsBoolean());
     }
-    if (!isComplete()) {
+    if (!isComplete() && !isRefused) {
       long delay = world.isOpen() ? stepNanos : Math.min(stepNanos, MAX_HEALED_STEP_NANOS);
       world.schedule(delay, () -> step(world, chance, stepNanos));
     }
@@ -171,10 +204,15 @@ public final class Rollout<R> {
                           && RaftException.from(failure)
                               .code()
                               .equals(RefusedException.MIGRATION_REFUSED)) {
+                        isRefused = warnings.allowsRefusal(target);
+                        if (isRefused) {
+                          return;
+                        }
                         world.violated(
                             Property.NO_FAILURE,
                             "the migration to version %s fails on the state that the commands have built: %s"
-                                .formatted(target, RaftException.from(failure).getMessage()));
+                                    .formatted(target, RaftException.from(failure).getMessage())
+                                + Warnings.refusalAdvice(target));
                       }
                     }));
   }

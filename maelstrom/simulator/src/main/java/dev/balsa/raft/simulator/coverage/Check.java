@@ -6,7 +6,7 @@ import org.jspecify.annotations.NullMarked;
 /** What a run has checked of a user's service. The report lists them by their marks. */
 @NullMarked
 public enum Check {
-  REFERENCE("results against a fault-free run", ""),
+  REFERENCE("results against a fault-free run", "no command has changed the state"),
   MODEL("business rules", "write a model"),
   INVARIANTS("invariants", ""),
   QUERIES("queries", "add one with query"),
@@ -14,7 +14,7 @@ public enum Check {
   TWIN("restores at every command", ""),
   UPGRADE("upgrade and rollback", "use upgradeFrom, or longer seeds"),
   MOVE("the move to a database", "run longer seeds"),
-  RAISE("the raise of the version", "run longer seeds");
+  RAISE("the raise of the version", "use fromVersion, or longer seeds");
 
   private final String words;
   private final String remedy;

@@ -72,4 +72,18 @@ public final class Warnings {
   public void print() {
     found.values().forEach(warning -> System.err.println("Balsa warning: " + warning));
   }
+
+  /** Whether the user expects that some drawn rows refuse the raise to this version. */
+  public boolean allowsRefusal(int version) {
+    return allowed.contains(refusalName(version));
+  }
+
+  /** A further line for a refusal that is not allowed. */
+  public static String refusalAdvice(int version) {
+    return "\nIf your real rows cannot be like these, add .allow(\"" + refusalName(version) + "\")";
+  }
+
+  private static String refusalName(int version) {
+    return "the migration to version " + version + " is refused";
+  }
 }

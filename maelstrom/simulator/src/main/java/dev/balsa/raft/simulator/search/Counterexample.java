@@ -10,7 +10,7 @@ import org.jspecify.annotations.NullMarked;
  * The commands and waits that make a machine fail without any fault.
  *
  * @param detail the failure of the last step, with its whole stack trace
- * @param states the state before and after that step; empty if it is unknown
+ * @param states the state before and after that step, if it is known, and any advice
  * @param hasThrown whether the machine has thrown in that step, rather than failed a check
  */
 @NullMarked

@@ -42,7 +42,7 @@ public final class Draw<C> {
     this.generator = generator;
     this.codec = codec;
     this.start = random.copy();
-    this.context = earlier.newContext();
+    this.context = earlier.newCommandContext();
     Picker recording =
         (matches, seed) -> {
           Result picked = earlier.pick(matches, seed);

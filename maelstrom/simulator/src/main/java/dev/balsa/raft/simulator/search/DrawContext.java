@@ -51,7 +51,10 @@ public final class DrawContext {
   private final List<List<Value>> subjects = new ArrayList<>();
 
   /** The answer of {@link #chooseType}; null if there was no choice. */
-  private @Nullable String type;
+  @Nullable String type;
+
+  /** Null unless this draw follows a workflow. */
+  Workflows.@Nullable Guide guide;
 
   private boolean hasOutcome;
 
@@ -77,7 +80,9 @@ public final class DrawContext {
 
   /** The type of the whole command. It prefers those that the machine can accept by now. */
   public String chooseType(List<String> types, ToIntFunction<String> weights, long seed) {
-    if (type == null) {
+    if (type == null && guide != null) {
+      type = weighted(types, guide::weight, SeededRandom.ofSeed(seed));
+    } else if (type == null) {
       type =
           weighted(
               types,
@@ -109,7 +114,10 @@ public final class DrawContext {
       return value == null ? null : counterpart(value).content();
     }
     SeededRandom random = SeededRandom.ofSeed(seed);
-    Value value = ofSubject(slot, fits, random);
+    Value value = guide == null ? null : guide.linked(slot, fits, earlier, random);
+    if (value == null) {
+      value = ofSubject(slot, fits, random);
+    }
     if (value == null) {
       value = ofAnyCall(slot, fits, random);
       if (value != null) {
@@ -161,7 +169,10 @@ public final class DrawContext {
       if (left < 0) {
         // Recent values are more likely, so that several commands meet at one entity.
         List<Value> values = Objects.requireNonNull(earlier.byOrigin().get(origins.get(i)));
-        int age = (int) random.logUniform(1, Math.min(MAX_AGE, values.size()));
+        int age =
+            guide != null && !random.oneIn(4)
+                ? 1
+                : (int) random.logUniform(1, Math.min(MAX_AGE, values.size()));
         return values.get(values.size() - age);
       }
     }
@@ -212,7 +223,7 @@ public final class DrawContext {
   }
 
   /** An {@code int} component may have taken a {@code long}. */
-  private static boolean isSame(Object one, Object other) {
+  static boolean isSame(Object one, Object other) {
     return (one instanceof Number && other instanceof Number)
         ? one.toString().equals(other.toString())
         : one.equals(other);

@@ -29,6 +29,8 @@ public final class EarlierResults {
   final EarlierValues values = new EarlierValues();
   private Affinities affinities = new Affinities();
   private long runSeed;
+  private Workflows.@Nullable Guide guide;
+  private int commands;
 
   /** {@code nowMillis} gives the replicated time, or 0 if there is none. */
   public EarlierResults(LongSupplier nowMillis) {
@@ -53,12 +55,37 @@ public final class EarlierResults {
     return new DrawContext(runSeed, now > 0 ? now : Search.START_MILLIS, values, affinities);
   }
 
+  /** Lets derived commands follow the workflows that the search learns. */
+  public void guideBy(Workflows.@Nullable Guide chosen) {
+    guide = chosen;
+  }
+
+  /** In a cluster every second command stays unguided, so that clients work on several entities. */
+  DrawContext newCommandContext() {
+    DrawContext context = newContext();
+    context.guide = guide != null && (guide.learns || commands++ % 2 == 0) ? guide : null;
+    return context;
+  }
+
+  /** The group's version does not allow this command yet. */
+  void onRefused(Draw<?> draw) {
+    if (guide != null && draw.context.type != null) {
+      guide.onRejected(draw.context.type);
+    }
+  }
+
   /** Only a derived generator uses a rejection or a null result. A retry is ignored. */
   public void add(Draw<?> source, Object command, Outcome outcome) {
     runSeed = source.context.runSeed(); // a replay must derive the queries of the original run
     source.context.onOutcome(outcome.kind() != Outcome.Kind.REJECTION);
     if (outcome.kind() == Outcome.Kind.RESULT) {
       values.add(source.context, command, outcome.value());
+    }
+    if (guide != null && source.context.type != null && outcome.kind() != Outcome.Kind.DUPLICATE) {
+      guide.onOutcome(
+          source.context.type,
+          outcome.kind() == Outcome.Kind.RESULT ? values.of(source.context) : null,
+          values);
     }
     if (outcome.kind() == Outcome.Kind.RESULT && outcome.value() != null) {
       results.add(new Result(source, command, outcome.value()));

@@ -86,6 +86,21 @@ public final class OutcomeCounts {
         .anyMatch(outcomes -> !outcomes.isEmpty() && !outcomes.containsKey(SUCCEEDED));
   }
 
+  /** Whether some type is mostly rejected, and has fewer successes than this. */
+  boolean hasTypeBelow(int successes) {
+    return counts.values().stream().anyMatch(outcomes -> isRare(outcomes, successes, 2));
+  }
+
+  /**
+   * Whether fewer commands than {@code successes}, and fewer than one in {@code oneIn}, have
+   * succeeded.
+   */
+  public static boolean isRare(SortedMap<String, Long> outcomes, int successes, int oneIn) {
+    long succeeded = outcomes.getOrDefault(SUCCEEDED, 0L);
+    return succeeded < successes
+        && succeeded * oneIn < outcomes.values().stream().mapToLong(Long::longValue).sum();
+  }
+
   /** Warns of each type that was sent, and has succeeded neither here nor in the other runs. */
   public void warnOfRejectedTypes(OutcomeCounts others, Warnings warnings, boolean isDerived) {
     String remedy =

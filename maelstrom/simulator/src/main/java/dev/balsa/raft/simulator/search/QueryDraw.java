@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.search;
 
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.RejectedException;
+import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.service.ResultTypes;
 import dev.balsa.raft.simulator.service.Values;
 import dev.balsa.raft.simulator.time.Payloads;
+import java.util.Arrays;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -12,9 +16,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name such as "query 1"
  * @param request the generated query; null if the test gave a function of the machine instead
+ * @param codec that of the request, if the test gave one
  */
 @NullMarked
-public record QueryDraw<M>(String name, @Nullable Object request, Handler<M> handler) {
+public record QueryDraw<M>(
+    String name, @Nullable Object request, @Nullable Codec<?> codec, Handler<M> handler) {
   /** The user's code. */
   public interface Handler<M> {
     @Nullable Object ask(M machine) throws Exception;
@@ -22,7 +28,17 @@ public record QueryDraw<M>(String name, @Nullable Object request, Handler<M> han
 
   /** The answer. Throws if its type is not the declared one. */
   public @Nullable Object ask(M machine) throws Exception {
-    Object answer = handler.ask(machine);
+    Object answer;
+    try {
+      answer = handler.ask(machine);
+    } catch (Exception e) {
+      // A command with this value is rejected too. The query fails for its caller alone.
+      if (request != null && Verdict.causes(e).anyMatch(QueryDraw::isUnstorableValue)) {
+        throw RejectedException.of(
+            "invalid-parameter", "the database cannot hold a value of the query");
+      }
+      throw e;
+    }
     String mismatch = request == null ? null : ResultTypes.mismatch(request.getClass(), answer);
     if (mismatch != null) {
       throw new IllegalStateException(mismatch);
@@ -33,5 +49,17 @@ public record QueryDraw<M>(String name, @Nullable Object request, Handler<M> han
   /** For a failure's message. */
   public String describe() {
     return request == null ? name : name + ", " + Payloads.describe(Values.text(request)) + ",";
+  }
+
+  /**
+   * By its origin, since this module does not depend on the database's. A type that can never be
+   * bound is a bug.
+   */
+  private static boolean isUnstorableValue(Throwable cause) {
+    return cause instanceof IllegalArgumentException
+        && Arrays.stream(cause.getStackTrace())
+            .limit(1)
+            .anyMatch(frame -> frame.getClassName().equals("dev.balsa.jdbc.Parameters"))
+        && !String.valueOf(cause.getMessage()).startsWith("cannot bind");
   }
 }

@@ -7,6 +7,7 @@ import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.lint.Warning;
+import dev.balsa.raft.simulator.lint.Warnings;
 import dev.balsa.raft.simulator.search.LogEntry.Kind;
 import dev.balsa.raft.simulator.service.Outcome;
 import dev.balsa.raft.simulator.service.ReadCheck;
@@ -62,6 +63,11 @@ final class Replay<R, M extends TypedMachine<?, R>> implements AutoCloseable {
   final EarlierResults earlier;
   @Nullable Failure failure;
 
+  /** The index from which all members run the new code; 0 if they do from the start. */
+  long upgradeIndex;
+
+  @Nullable UpgradeCheck<R, M> upgrade;
+
   private final MachineSpec<R, M> spec;
   private final Reference<R, M> reference;
   private final boolean usesTwin;
@@ -82,6 +88,39 @@ final class Replay<R, M extends TypedMachine<?, R>> implements AutoCloseable {
     this.reference = new Reference<>(machine);
     this.usesTwin = wantsTwin && isOnHeap();
     this.sharing = new SharingCheck(control, this::onWarning);
+  }
+
+  /**
+   * Has the previous release, if any, apply the entries below this index too. Before the first
+   * entry.
+   */
+  void upgradeAt(long index) {
+    upgradeIndex = index;
+    if (index > 0 && spec.older() != null) {
+      upgrade = new UpgradeCheck<>(spec, spec.older(), machine);
+    }
+  }
+
+  void maybeUpgrade() {
+    if (upgrade != null && failure == null) {
+      onDifference("old state", upgrade.upgrade());
+    }
+  }
+
+  private void checkOldRelease(LogEntry entry, Outcome outcome) {
+    UpgradeCheck<R, M> old = upgrade;
+    if (old != null) {
+      onDifference("old result", old.apply(entry, outcome));
+      if (reference.hasRunUserCode()) {
+        lastQueries.forEach(query -> onDifference("old answer", old.ask(query)));
+      }
+    }
+  }
+
+  private void onDifference(String key, @Nullable String detail) {
+    if (detail != null) {
+      fail(Property.REFERENCE, key, detail);
+    }
   }
 
   boolean isOnHeap() {
@@ -114,6 +153,9 @@ final class Replay<R, M extends TypedMachine<?, R>> implements AutoCloseable {
   }
 
   private @Nullable Outcome apply(LogEntry entry, @Nullable Object command) {
+    if (entry.index() >= upgradeIndex) {
+      maybeUpgrade();
+    }
     if (failure != null) {
       return null;
     }
@@ -138,6 +180,7 @@ final class Replay<R, M extends TypedMachine<?, R>> implements AutoCloseable {
       checkRules();
       checkQueries(entry.index());
       checkTwin(entry);
+      checkOldRelease(entry, outcome);
     } catch (RuntimeException | AssertionError | StackOverflowError e) {
       Throwable cause = Verdict.causes(e).reduce(e, (outer, inner) -> inner);
       fail(Property.NO_FAILURE, cause.getClass().getName(), Verdict.describe(e));
@@ -154,6 +197,7 @@ final class Replay<R, M extends TypedMachine<?, R>> implements AutoCloseable {
 
   /** Makes the checks that are due after the last entry. No entry may follow. */
   void finish() {
+    maybeUpgrade();
     if (failure == null) {
       sharing.check();
       lastQueries.forEach(query -> reads.runLater(machine, query.name(), () -> query.ask(machine)));
@@ -215,9 +259,23 @@ final class Replay<R, M extends TypedMachine<?, R>> implements AutoCloseable {
 
   private void checkMigration() {
     String refusal = control.migrationControl().orElseThrow().refusal();
-    if (refusal != null) {
-      fail(Property.NO_FAILURE, "migration", "the migration is refused: " + refusal);
+    if (refusal == null) {
+      return;
     }
+    boolean hasCommands = steps.stream().anyMatch(step -> step.kind() == Kind.COMMAND);
+    if (!hasCommands || !spec.warnings().allowsRefusal(control.supportedVersion())) {
+      String advice = hasCommands ? Warnings.refusalAdvice(control.supportedVersion()) : "";
+      fail(Property.NO_FAILURE, "migration", "the migration is refused: " + refusal + advice);
+    }
+  }
+
+  /** For a failure before the raise; otherwise empty. */
+  String versionAdvice() {
+    int version = control.version();
+    return spec.oldestVersion() == 0 || version >= control.supportedVersion()
+        ? ""
+        : "\nThe group was still at version %s, as it is from a deploy until the raise, so new code must ask version() first.\nIf all your clusters are above version %1$s, and no log or backup is older, raise the number that you pass to fromVersion instead."
+            .formatted(version);
   }
 
   private void checkRules() {
@@ -283,6 +341,10 @@ final class Replay<R, M extends TypedMachine<?, R>> implements AutoCloseable {
 
   @Override
   public void close() {
-    reference.close();
+    try (reference) {
+      if (upgrade != null) {
+        upgrade.close();
+      }
+    }
   }
 }

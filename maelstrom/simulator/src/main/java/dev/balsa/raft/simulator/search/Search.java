@@ -33,6 +33,13 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
 
   private static final int MAX_RUNS_WITH_DATABASE = 100;
   private static final int STEPS = 100;
+
+  /** With fewer successes, a type of command gets further runs that lead up to it. */
+  private static final int WANTED_SUCCESSES = 100;
+
+  /** With an older version or release, so many runs still begin as a new cluster does. */
+  private static final int NEW_CLUSTER_ONE_IN = 4;
+
   static final long START_MILLIS = Instant.parse("2030-01-01T00:00:00Z").toEpochMilli();
   private static final long MAX_WAIT_MILLIS = Duration.ofDays(2).toMillis();
 
@@ -42,25 +49,22 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
   private final MachineSpec<R, M> spec;
   private final Codec<C> codec;
   private final Draw.Generator<C> generator;
-  private final int olderVersion;
   private final boolean isDerived;
   private final Affinities affinities = new Affinities();
   private final OutcomeCounts outcomes;
+  private final Workflows workflows = new Workflows();
   private boolean isStateConstant = true;
   private int repeats;
 
-  /** {@code olderVersion} is that of the previous release, or 0 if groups start on this one. */
   public Search(
       MachineSpec<R, M> spec,
       Codec<C> codec,
       Draw.Generator<C> generator,
-      int olderVersion,
       boolean isDerived,
       OutcomeCounts outcomes) {
     this.spec = spec;
     this.codec = codec;
     this.generator = generator;
-    this.olderVersion = olderVersion;
     this.outcomes = outcomes;
     this.isDerived = isDerived;
   }
@@ -72,7 +76,7 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
       Replay<R, M> replay = new Replay<>(spec, run < RUNS_WITH_TWIN, run < RUNS_WITH_READ_CHECK);
       boolean needsTwin;
       try (replay) {
-        play(replay, SeededRandom.ofSeed(seed).fork("search", run));
+        play(replay, SeededRandom.ofSeed(seed).fork("search", run), run, /* isGuided= */ false);
         needsTwin = run >= RUNS_WITH_TWIN && isWorthRepeating(replay);
         replay.finish();
       }
@@ -85,6 +89,20 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
       }
       runs = replay.isOnHeap() ? RUNS : runsWithDatabase();
     }
+    // Three quarters, so that the whole search takes less than twice as long.
+    for (int run = 0;
+        isDerived && run < runs * 3 / 4 && outcomes.hasTypeBelow(WANTED_SUCCESSES);
+        run++) {
+      Replay<R, M> replay = new Replay<>(spec, /* wantsTwin= */ false, /* checksReads= */ false);
+      try (replay) {
+        replay.earlier.guideBy(workflows.new Guide(/* learns= */ true));
+        play(replay, SeededRandom.ofSeed(seed).fork("guided", run), run, /* isGuided= */ true);
+        replay.finish();
+      }
+      if (replay.failure != null) {
+        return new Shrinker<>(spec, replay).shrink();
+      }
+    }
     if (isStateConstant) {
       spec.warnings()
           .add(
@@ -93,6 +111,11 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
                   "So the simulation tests little. Generate commands that the machine accepts."));
     }
     return null;
+  }
+
+  /** What {@link #run} has learned. */
+  public Workflows workflows() {
+    return workflows;
   }
 
   /** Searches longer before it reports a type as always rejected, which may end a long workflow. */
@@ -116,15 +139,22 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
     return Shrinker.ofLog(spec, replay.steps.stream().map(Replay.Step::entry).toList());
   }
 
-  private void play(Replay<R, M> replay, SeededRandom chance) {
+  private void play(Replay<R, M> replay, SeededRandom chance, int run, boolean isGuided) {
     replay.earlier.begin(chance.fork("pools").nextLong(), affinities);
-    start(replay);
+    boolean hasPast =
+        spec.older() != null
+            || (spec.oldestVersion() > 0
+                && spec.oldestVersion() < replay.control.supportedVersion());
+    boolean isNewCluster = spec.oldestVersion() > 0 && (run + 1) % NEW_CLUSTER_ONE_IN == 0;
+    start(replay, hasPast && !isNewCluster, chance);
     // Each run has its own pace: with frequent long waits, no state would build up.
-    long waitOneIn = replay.control.usesTime() ? chance.logUniform(2, 30) : 0;
+    long waitOneIn =
+        replay.control.usesTime() ? (isGuided ? STEPS / 2 : chance.logUniform(2, 30)) : 0;
     long maxWaitMillis = chance.logUniform(100, MAX_WAIT_MILLIS);
-    int raiseAt = chance.below(STEPS / 2);
+    int raiseAt = chance.below(STEPS / 2) + (hasPast && !isNewCluster ? STEPS / 5 : 0);
     for (int step = 0; step < STEPS && replay.failure == null; step++) {
       if (step == raiseAt) {
+        finishDeploy(replay);
         raise(replay, replay.control.supportedVersion());
       } else if (chance.oneIn(waitOneIn)) {
         advance(replay, drawWaitMillis(replay.control, maxWaitMillis, chance));
@@ -135,10 +165,31 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
   }
 
   /** Appends what the leader of a new group with the preset appends before the first command. */
-  private void start(Replay<R, M> replay) {
+  private void start(Replay<R, M> replay, boolean hasPast, SeededRandom chance) {
+    OldRelease<?, ?> older = spec.older();
     MachineControl control = replay.control;
-    boolean migratesFirst = control.migrationControl().orElseThrow().awaitsFirstRaise();
-    MachineControl.Settings settings = control.settingsControl().orElseThrow();
+    int version =
+        control.migrationControl().orElseThrow().awaitsFirstRaise()
+            ? control.supportedVersion()
+            : spec.oldestVersion();
+    if (hasPast) {
+      int highest = older == null ? control.supportedVersion() - 1 : older.version();
+      version =
+          spec.oldestVersion() == 0 ? highest : (int) chance.between(spec.oldestVersion(), highest);
+      replay.upgradeAt(Long.MAX_VALUE);
+    }
+    MachineControl founder = replay.upgrade == null ? control : replay.upgrade.control();
+    recordSettings(replay, founder);
+    if (control.usesTime()) {
+      replay.append(control.exactTimeEntry(0, START_MILLIS));
+    }
+    if (version > 1) {
+      replay.append(founder.versionEntry(version));
+    }
+  }
+
+  private void recordSettings(Replay<R, M> replay, MachineControl leader) {
+    MachineControl.Settings settings = leader.settingsControl().orElseThrow();
     if (settings.lacksFeatureLevel(RaftHost.supportedFeatureLevel())) {
       replay.append(settings.featureLevelEntry(RaftHost.supportedFeatureLevel()));
     }
@@ -146,10 +197,15 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
     if (preset != null) {
       replay.append(preset);
     }
-    if (control.usesTime()) {
-      replay.append(control.exactTimeEntry(0, START_MILLIS));
+  }
+
+  /** The last member has got the new code, so the group records its schema and records. */
+  private void finishDeploy(Replay<R, M> replay) {
+    if (replay.upgrade != null) {
+      replay.upgradeIndex = replay.steps.size() + 1L;
+      replay.maybeUpgrade();
+      recordSettings(replay, replay.control);
     }
-    raise(replay, olderVersion == 0 && migratesFirst ? control.supportedVersion() : olderVersion);
   }
 
   private void raise(Replay<R, M> replay, int version) {
@@ -179,7 +235,9 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
 
   private void send(Replay<R, M> replay, Draw<C> draw) {
     C command = draw.command();
-    if (codec.requiredVersion(command) > replay.control.version()) {
+    if (codec.requiredVersion(command) > replay.control.version()
+        || (replay.upgrade != null && !replay.upgrade.allows(codec.encode(command)))) {
+      replay.earlier.onRefused(draw);
       return; // a client would refuse it
     }
     Optional<String> before = isStateConstant ? replay.describeState() : Optional.empty();

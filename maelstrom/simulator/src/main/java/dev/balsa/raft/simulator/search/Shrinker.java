@@ -112,7 +112,9 @@ public final class Shrinker<R, M extends TypedMachine<?, R>> {
   }
 
   private Replay<R, M> newReplay() {
-    return new Replay<>(spec, failure.needsTwin(), failure.isWarning());
+    Replay<R, M> replay = new Replay<>(spec, failure.needsTwin(), failure.isWarning());
+    replay.upgradeAt(shortest.upgradeIndex);
+    return replay;
   }
 
   private boolean failsAlike(Replay<R, M> replay) {
@@ -136,7 +138,7 @@ public final class Shrinker<R, M extends TypedMachine<?, R>> {
           StepText.steps(shown),
           // After many throws, the JVM omits the stack trace, which the first failure still has.
           last.detail().contains(Verdict.NO_STACK_TRACE) ? failure.detail() : last.detail(),
-          isRepeated ? StepText.states(before, after) : "",
+          (isRepeated ? StepText.states(before, after) : "") + shown.versionAdvice(),
           steps.get(steps.size() - 1).outcome() == null);
     }
   }

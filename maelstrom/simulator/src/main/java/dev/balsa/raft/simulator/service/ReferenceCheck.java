@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.service;
 
-import dev.balsa.raft.service.Checked;
 import dev.balsa.raft.service.Timed;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.simulator.check.Property;
@@ -9,8 +8,8 @@ import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.lint.Warning;
 import dev.balsa.raft.simulator.lint.Warnings;
 import dev.balsa.raft.simulator.time.Payloads;
+import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
-import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -34,10 +33,10 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
   static final String NOT_DETERMINISTIC =
       "apply must depend on the state and the command alone: look for a local clock, random numbers, static fields and the order of a hash table";
 
-  private static final String ASK_VERSION =
+  public static final String ASK_VERSION =
       "until the version is raised, the new code must behave as the old; ask version() first";
 
-  private static final String IMPORT_ADVICE =
+  public static final String IMPORT_ADVICE =
       "the import must store all of the old state as apply would, and both machines must change their state alike";
 
   /** A query's answer on a member that saw this time. */
@@ -71,6 +70,14 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
 
   private @Nullable Twin twin;
   private boolean isTwinOlder;
+
+  /** The description before the first command, with the rows that the schema inserts. */
+  private List<String> initialLines = List.of();
+
+  private boolean hasResults;
+  private long firstDataIndex = Long.MAX_VALUE;
+  private boolean hasImportedData;
+  private boolean hasRaisedOnData;
 
   /**
    * The reference comes from {@code machines}, and violations go to the verdict.
@@ -118,7 +125,7 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
     long index = member.lastApplied();
     boolean isFirst = !log.containsKey(index);
     if (isFirst) {
-      log.put(index, new Step(entry, reference.apply(index, entry)));
+      log.put(index, new Step(entry, applyAndWatch(index, entry)));
       checkInvariants(entry);
     }
     Outcome expected = Objects.requireNonNull(log.get(index)).outcome();
@@ -139,6 +146,62 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
       applyToTwin(index, entry, isOlder);
     }
     return isFirst ? expected : null;
+  }
+
+  private Outcome applyAndWatch(long index, byte[] entry) {
+    MachineControl control = machine().machineControl().orElseThrow();
+    int version = control.version();
+    boolean migrates = control.migrationControl().orElseThrow().isMigration(entry);
+    boolean migratesData = migrates && hasData();
+    if (!hasResults) {
+      initialLines = Objects.requireNonNullElse(linesOf(machine()), List.of());
+    }
+    Outcome outcome = reference.apply(index, entry);
+    hasResults |= outcome.kind() == Outcome.Kind.RESULT;
+    hasRaisedOnData |= control.version() > version && (migrates ? migratesData : hasData());
+    if (!hasHadData() && outcome.kind() == Outcome.Kind.RESULT && hasData()) {
+      firstDataIndex = index;
+    }
+    return outcome;
+  }
+
+  /** Null if the machine cannot describe its state, as some cannot before their migrations. */
+  private static @Nullable List<String> linesOf(StateMachine<?> machine) {
+    try {
+      String text = StateView.describe(machine);
+      return text == null
+          ? null
+          : text.lines().filter(line -> !StateView.isSessionRow(line)).toList();
+    } catch (RuntimeException e) {
+      return null;
+    }
+  }
+
+  /**
+   * Whether the state now differs from the initial one. Without a description, any success counts.
+   */
+  public boolean hasData() {
+    return hasData(machine());
+  }
+
+  private boolean hasData(StateMachine<?> machine) {
+    return hasResults && !initialLines.equals(linesOf(machine));
+  }
+
+  public boolean hasHadData() {
+    return firstDataIndex != Long.MAX_VALUE;
+  }
+
+  public boolean hasImportedData() {
+    return hasImportedData;
+  }
+
+  public boolean hasRaisedOnData() {
+    return hasRaisedOnData;
+  }
+
+  public boolean hasReadData() {
+    return readings.keySet().stream().anyMatch(index -> index >= firstDataIndex);
   }
 
   private void checkInvariants(byte[] entry) {
@@ -205,15 +268,10 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
   public void checkImport(ObservedStateMachine<?> member, long index) {
     try (Reference<R, M> replay = new Reference<>(machines.get())) {
       log.headMap(index, true).forEach((at, step) -> replay.apply(at, step.entry()));
-      byte[] imported = describe(member.delegate());
-      byte[] replayed = describe(replay.machine());
+      hasImportedData |= firstDataIndex <= index && hasData(replay.machine());
       String difference =
-          StateComparison.linesOnlyIn("after the import", imported, replayed)
-              + StateComparison.linesOnlyIn("on the new machine alone", replayed, imported);
-      if (difference.isEmpty()
-          && !Arrays.equals(canonicalBytes(member.delegate()), canonicalBytes(replay.machine()))) {
-        difference = "\n    canonicalState() differs, as it does if SQLite assigns hidden rowids";
-      }
+          StateView.difference(
+              "after the import", member.delegate(), "on the new machine alone", replay.machine());
       if (!difference.isEmpty()) {
         verdict.violated(
             Property.REFERENCE,
@@ -224,20 +282,6 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
       verdict.violated(
           Property.REFERENCE, "an imported state cannot be compared: " + Verdict.describe(e));
     }
-  }
-
-  /** What a state check hashes. It can hold more than the description. */
-  private static byte[] canonicalBytes(StateMachine<?> machine) throws Exception {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    if (machine instanceof Checked checked) {
-      StateMachine.Snapshot view = checked.canonicalState();
-      try {
-        view.writeTo(bytes);
-      } finally {
-        view.release();
-      }
-    }
-    return bytes.toByteArray();
   }
 
   private static byte[] describe(StateMachine<?> machine) {

@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.service;
 
+import dev.balsa.raft.service.Checked;
 import dev.balsa.raft.service.TypedStateMachine;
 import dev.balsa.raft.spi.StateMachine;
+import java.io.ByteArrayOutputStream;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -68,5 +72,47 @@ public final class StateView {
         .filter(method -> method.getName().equals(name) && method.getParameterCount() == 0)
         .filter(Method::trySetAccessible)
         .findFirst();
+  }
+
+  /** The lines in which two states differ, each on a new line; empty if they are equal. */
+  public static String difference(
+      String place, StateMachine<?> one, String otherPlace, StateMachine<?> other)
+      throws Exception {
+    byte[] own = String.valueOf(describe(one)).getBytes(StandardCharsets.UTF_8);
+    byte[] rival = String.valueOf(describe(other)).getBytes(StandardCharsets.UTF_8);
+    String lines =
+        StateComparison.linesOnlyIn(place, own, rival)
+            + StateComparison.linesOnlyIn(otherPlace, rival, own);
+    return lines.isEmpty() && !Arrays.equals(canonicalBytes(one), canonicalBytes(other))
+        ? "\n    canonicalState() differs, as it does if SQLite assigns hidden rowids"
+        : lines;
+  }
+
+  /** Whether a state check would compare these two databases, and find a difference. */
+  public static boolean wouldDiverge(StateMachine<?> one, StateMachine<?> other) throws Exception {
+    return one instanceof Checked
+        && other instanceof Checked
+        && Objects.equals(schemaOf(one), schemaOf(other))
+        && !Arrays.equals(canonicalBytes(one), canonicalBytes(other));
+  }
+
+  private static @Nullable Object schemaOf(StateMachine<?> machine)
+      throws ReflectiveOperationException {
+    Method steps = find(machine.getClass(), "schemaFingerprints").orElse(null);
+    return steps == null ? null : steps.invoke(machine);
+  }
+
+  /** What a state check hashes. It can hold more than the description. */
+  private static byte[] canonicalBytes(StateMachine<?> machine) throws Exception {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    if (machine instanceof Checked checked) {
+      StateMachine.Snapshot view = checked.canonicalState();
+      try {
+        view.writeTo(bytes);
+      } finally {
+        view.release();
+      }
+    }
+    return bytes.toByteArray();
   }
 }

@@ -90,7 +90,7 @@ public final class FirstRaise implements GroupPart {
       term = status.hardState().term();
       step = Step.MARK;
       barrier = status.last().index();
-      version = control.supportedVersion();
+      version = Math.min(control.supportedVersion(), polls.migrations.firstRaiseLimit());
       levelDueAt = group.ticks() + (long) LEVEL_TIMEOUTS * context.options.electionTicks();
     }
     Membership members = status.membership();

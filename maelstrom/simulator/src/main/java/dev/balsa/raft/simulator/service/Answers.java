@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.service;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** Compares the answers of two releases, which have classes of their own. */
+@NullMarked
+public final class Answers {
+  private Answers() {}
+
+  /** Whether an old client sees no difference. A record may have gained or renamed components. */
+  public static boolean agree(@Nullable Object old, @Nullable Object current) {
+    if (Values.text(old).equals(Values.text(current))) {
+      return true;
+    }
+    List<?> oldParts = partsOf(old);
+    List<?> newParts = partsOf(current);
+    if (old == null || current == null || oldParts == null || newParts == null) {
+      return false;
+    }
+    boolean fits =
+        old instanceof Record
+            ? old.getClass().getSimpleName().equals(current.getClass().getSimpleName())
+                && oldParts.size() <= newParts.size()
+            : oldParts.size() == newParts.size();
+    return fits
+        && IntStream.range(0, oldParts.size())
+            .allMatch(i -> agree(oldParts.get(i), newParts.get(i)));
+  }
+
+  private static @Nullable List<?> partsOf(@Nullable Object value) {
+    if (value instanceof Record) {
+      return Arrays.stream(value.getClass().getRecordComponents())
+          .map(each -> Optional.ofNullable(Values.component(value, each.getName())))
+          .toList();
+    } else if (value instanceof Optional<?> optional) {
+      return optional.stream().toList();
+    } else if (value instanceof Map<?, ?> map) {
+      return partsOf(map.entrySet());
+    } else if (value instanceof Map.Entry<?, ?> entry) {
+      return Arrays.asList(entry.getKey(), entry.getValue());
+    } else if (value instanceof Set<?> set) {
+      return set.stream().sorted(Comparator.comparing(Values::text)).toList();
+    }
+    return value instanceof Collection<?> collection ? new ArrayList<>(collection) : null;
+  }
+}
