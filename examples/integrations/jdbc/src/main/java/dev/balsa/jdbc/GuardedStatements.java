@@ -66,9 +66,15 @@ final class GuardedStatements {
 
   /** Called after each statement, so that no command meets what a stopped one has left. */
   void maybeCleanUp() throws SQLException {
-    if (wasStopped && isIdle()) {
-      wasStopped = false;
+    if (takeStop()) {
       interrupter.cleanUp();
     }
+  }
+
+  /** Whether a stopped statement has ended since the last call, with all around it. */
+  boolean takeStop() {
+    boolean isDue = wasStopped && isIdle();
+    wasStopped &= !isDue;
+    return isDue;
   }
 }

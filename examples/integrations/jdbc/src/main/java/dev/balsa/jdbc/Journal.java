@@ -137,7 +137,7 @@ final class Journal {
   }
 
   /** Rolls back, and runs the writes again. */
-  private void repeat(@Nullable StrictMode strict) throws SQLException {
+  void repeat(@Nullable StrictMode strict) throws SQLException {
     if (!database.rollBack(sql, saved >= 0)) {
       if (!isComplete) {
         throw new IllegalStateException(

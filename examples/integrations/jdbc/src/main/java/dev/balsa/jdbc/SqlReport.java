@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 record SqlReport<T extends @Nullable Object>(
     SqlDatabase database,
     Supplier<Statements> statements,
+    Runnable commit,
     IntSupplier version,
     Function<SqlReader, T> handler)
     implements Report<T> {
@@ -26,6 +27,9 @@ record SqlReport<T extends @Nullable Object>(
 
   @Override
   public Optional<Detached<T>> detach(Runnable onStateGone) {
+    if (statements.get().guard() != null) {
+      commit.run();
+    }
     return statements
         .get()
         .openReport(onStateGone)

@@ -67,6 +67,15 @@ final class SqliteCheckpointer implements AutoCloseable {
 
   private static final Executor THREADS = newThreads();
 
+  /**
+   * What long transactions add to the page caches. The generated container has as much memory
+   * beside the heap as in it.
+   */
+  private static final SharedBudget CACHES =
+      new SharedBudget(Math.min(128 << 20, Runtime.getRuntime().maxMemory() / 4));
+
+  private static final long DEFAULT_CACHE_KIB = 2000;
+
   private final Sql writer;
   private final Path file;
   private final Consumer<IOException> onFailure;
@@ -74,6 +83,8 @@ final class SqliteCheckpointer implements AutoCloseable {
   private final DatabaseNotes notes;
 
   private boolean isUnsupported;
+  private boolean isEnlarged;
+  private long cacheKib = DEFAULT_CACHE_KIB;
 
   /** Null while SQLite checkpoints by itself. */
   private @Nullable Sql background;
@@ -141,6 +152,25 @@ final class SqliteCheckpointer implements AutoCloseable {
     return Arrays.compare(parts, FIRST_SAFE_VERSION) >= 0;
   }
 
+  /**
+   * Gives a large file a larger page cache, and copies its WAL only at the target size. A round
+   * that ends within a long transaction would sync the file each time.
+   */
+  void enlarge() {
+    isEnlarged = true;
+  }
+
+  /**
+   * A transaction that outgrows the cache writes pages twice, and reads them again at its commit.
+   */
+  private void sizeCache(long fileBytes) throws SQLException {
+    long kib = DEFAULT_CACHE_KIB + (CACHES.take(this, fileBytes) >> 10);
+    if (kib != cacheKib) {
+      cacheKib = kib;
+      writer.execute("PRAGMA cache_size = -" + kib);
+    }
+  }
+
   /** Whether the open transaction should end now, to leave few pages for the last round. */
   boolean wantsCommit() {
     return isDraining && running.isDone();
@@ -166,9 +196,12 @@ final class SqliteCheckpointer implements AutoCloseable {
     if (background == null) {
       return;
     }
+    if (isEnlarged) {
+      sizeCache(fileBytes);
+    }
     limitShrinking(walBytes);
     long targetBytes = Math.min(MAX_TARGET_BYTES, Math.max(MIN_FILE_BYTES, fileBytes));
-    notes.walBoundBytes = 2 * targetBytes;
+    notes.walBoundBytes = 2 * targetBytes + ((cacheKib - DEFAULT_CACHE_KIB) << 10);
     advance(targetBytes / pageBytes);
     if (hasReclaimed && backlogPages > 0) {
       maybeStartRound();
@@ -213,7 +246,9 @@ final class SqliteCheckpointer implements AutoCloseable {
         maybeStartRound();
       }
     } else if (pages.written - pages.copied >= FEW_PAGES) {
-      maybeStartRound();
+      if (!isEnlarged || pages.written >= targetPages) {
+        maybeStartRound();
+      }
     } else if (isDraining && running.isDone()) {
       isDraining = false;
       awaitLastRound();
@@ -360,6 +395,8 @@ final class SqliteCheckpointer implements AutoCloseable {
   /** Before the writer's connection, which as the last one removes the WAL. */
   @Override
   public void close() {
+    CACHES.release(this);
+
     running.join();
     synchronized (this) {
       isClosed = true;

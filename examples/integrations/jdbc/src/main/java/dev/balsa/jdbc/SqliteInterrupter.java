@@ -29,7 +29,7 @@ final class SqliteInterrupter extends ProgressHandler implements Interrupter {
   /** Four segments of the Raft log, which may be on the same disk. */
   private static final long MAX_DISK_MARGIN = 256 << 20;
 
-  /** In a transaction without writes, these can concern only temporary files and memory. */
+  /** A query meets these in temporary files and memory, or when it evicts a changed page. */
   private static final Set<SQLiteErrorCode> SHORTAGES =
       Set.of(
           SQLiteErrorCode.SQLITE_FULL,

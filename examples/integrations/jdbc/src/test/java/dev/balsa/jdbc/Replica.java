@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** A machine that is fed log entries directly. A command is the number of a registered lambda. */
@@ -103,6 +104,7 @@ final class Replica extends JdbcMachine<Long, String> implements Timed {
   /** Runs for each time entry, if set. */
   Body onTime;
 
+  Consumer<Replica> beforeRestart = next -> {};
   private final SqlDatabase database;
   private final Log log;
   private final String[] steps;
@@ -134,7 +136,9 @@ final class Replica extends JdbcMachine<Long, String> implements Timed {
     flush().toCompletableFuture().join();
     close();
     String[] all = Stream.concat(Stream.of(steps), Stream.of(appended)).toArray(String[]::new);
-    return new Replica(database, log, context.directory, context.isStrict, all).start();
+    Replica next = new Replica(database, log, context.directory, context.isStrict, all);
+    beforeRestart.accept(next);
+    return next.start();
   }
 
   Path checkpointTo(Path directory) throws IOException {

@@ -227,4 +227,20 @@ class ReportsTest {
       assertThat(cluster.await(count)).isOne();
     }
   }
+
+  @Test
+  void withLongTransactionsReadsAndReportsSeeEveryAnsweredCommand() throws Exception {
+    Scripted machine = new Scripted(SqlDatabase.sqlite(), List.of(TABLE));
+    machine.useLongTransactions();
+    group = SoleMember.start(root, machine, options -> {});
+    var open = machine.machineControl().orElseThrow().transactions().orElseThrow();
+    int uncommittedReads = 0;
+    for (long rows = 1; rows <= 50; rows++) {
+      group.execute(INSERT).get();
+      assertThat(group.read(any -> machine.rows(COUNT)).get()).containsExactly("" + rows);
+      uncommittedReads += group.read(any -> Long.signum(open.uncommittedBytes())).get();
+      assertThat(report(reader -> number(reader, COUNT)).get()).isEqualTo(rows);
+    }
+    assertThat(uncommittedReads).isPositive();
+  }
 }

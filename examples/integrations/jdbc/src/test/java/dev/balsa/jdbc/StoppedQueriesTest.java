@@ -10,6 +10,7 @@ import dev.balsa.raft.query.QueryStoppedException;
 import dev.balsa.raft.service.RejectedException;
 import java.io.File;
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
 
@@ -282,5 +284,41 @@ class StoppedQueriesTest {
       statements.maybeCleanUp();
       assertThatThrownBy(() -> sql.execute("BEGIN")).hasMessageContaining("within a transaction");
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void stoppedReadsOverUncommittedCommandsLoseNothing(boolean isStrict) throws Exception {
+    String[] schema = {NOTES, "CREATE TABLE search (body TEXT)"};
+    Replica first = start(SqlDatabase.sqlite(), isStrict, schema);
+    first.beforeRestart = Replica::useLongTransactions;
+    Replica reading = first.restart();
+    replicas.add(reading);
+    reading.allowLongTransactions();
+    Replica quiet = start(SqlDatabase.sqlite(), isStrict, schema);
+    Field field = JdbcMachine.class.getDeclaredField("statements");
+    field.setAccessible(true);
+    Sql sql = ((Statements) field.get(reading)).sql;
+    RowMapper<String> fillsDisk =
+        row -> {
+          sql.execute("ROLLBACK"); // as SQLite may
+          throw new SQLiteException("no space", SQLiteErrorCode.SQLITE_FULL);
+        };
+
+    Random random = new Random(5);
+    for (int round = 0; round < 200; round++) {
+      byte[][] batch = {command(random), command(random)};
+      assertThat(reading.batch(batch)).as("round %s", round).isEqualTo(quiet.batch(batch));
+      Supplier<Object> query =
+          random.nextInt(8) == 0
+              ? () -> reading.map("SELECT 1", fillsDisk)
+              : () -> reading.rows(ENDLESS + "SELECT body FROM n LEFT JOIN notes ORDER BY 1");
+      assertThat(read(reading, random.nextInt(20), query))
+          .isInstanceOf(QueryStoppedException.class);
+      assertThat(read(reading, 1000, () -> reading.rows("SELECT body FROM notes")))
+          .isEqualTo(quiet.rows("SELECT body FROM notes"));
+    }
+    assertThat(reading.hash()).isEqualTo(quiet.hash());
+    assertThat(reading.context.reported()).isEmpty();
   }
 }

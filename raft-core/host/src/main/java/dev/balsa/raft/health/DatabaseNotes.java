@@ -4,7 +4,7 @@ package dev.balsa.raft.health;
 import dev.balsa.raft.spi.MachineContext;
 import org.jspecify.annotations.NullMarked;
 
-/** What only a database knows of its use of the disk. Safe for any thread. */
+/** What only a database knows of itself. Safe for any thread. */
 @NullMarked
 public final class DatabaseNotes {
   /** The size that its write-ahead log can reach under ordinary commands. */
@@ -12,6 +12,12 @@ public final class DatabaseNotes {
 
   /** Whether a connection that Balsa did not open keeps its write-ahead log from being reused. */
   public volatile boolean hasForeignReader;
+
+  /** Whether its program has asked for longer transactions. */
+  public volatile boolean hasLongTransactions;
+
+  /** Whether reads see its open transaction, and so need no commit. */
+  public volatile boolean readsOpenTransaction;
 
   /** The host's {@link MachineContext}. */
   public interface Source {

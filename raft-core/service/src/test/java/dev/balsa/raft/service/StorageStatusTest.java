@@ -11,6 +11,8 @@ import dev.balsa.raft.diagnosis.Step;
 import dev.balsa.raft.health.DatabaseNotes;
 import dev.balsa.raft.health.DiskUse;
 import dev.balsa.raft.health.HealthAccess;
+import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.spi.MachineContext;
 import dev.balsa.raft.spi.TransientStorageException;
@@ -33,7 +35,12 @@ class StorageStatusTest {
 
   @BeforeEach
   void start() {
-    group = new Group(directory, id -> new Fragile.OnDisk(directory.resolve("db" + id), false));
+    group =
+        new Group(
+            directory,
+            id -> new Fragile.OnDisk(directory.resolve("db" + id), false),
+            RaftHost.supportedFeatureLevel(),
+            NodeOptions.builder().strict(true).trailingEntries(0).build());
     group.await(group.clientOf(group.leader()).propose(5L));
     assertSound(5);
   }
@@ -103,7 +110,7 @@ class StorageStatusTest {
     assertThat(problem.kind()).isEqualTo(ProblemKind.DISK_FULL);
     assertThat(problem.hosts()).isNotEmpty().doesNotContain(id);
     assertThat(problem.detail()).contains("to make a checkpoint");
-    group.await(group.clientOf(1, 2, 3).propose(1L));
+    group.await(group.clientOf(1, 2, 3).proposeOnce("key", 1L));
 
     Group.IDS.forEach(each -> machine(each).checkpointFailure = null);
     assertSound(6);

@@ -29,6 +29,12 @@ final class OpenTransaction implements GroupPart {
   /** Bounds the work that a rejected command or a crash repeats. */
   private static final long MAX_WORK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
+  /**
+   * Long transactions multiply a group's bounds on heap and work. With more, commits delay writes
+   * too much.
+   */
+  private static final int LONG_FACTOR = 2;
+
   private final HostContext context;
   private final GroupHealth health;
   private final MachineControl.Transactions machine;
@@ -59,13 +65,14 @@ final class OpenTransaction implements GroupPart {
       beganNanos = nowNanos;
       workNanos = 0;
     }
+    int factor = health.databaseNotes().hasLongTransactions ? LONG_FACTOR : 1;
     // A replay must meet a full disk or a failed entry again, before the replica serves.
     boolean isDue =
         health.suspension().isSuspended()
             || nowNanos - beganNanos >= MAX_AGE_NANOS
-            || workNanos >= MAX_WORK_NANOS;
+            || workNanos >= factor * MAX_WORK_NANOS;
     long free = MAX_HOST_BYTES - context.uncommittedBytes.get();
-    machine.commitAbove(isDue ? 0 : Math.min(MAX_GROUP_BYTES, bytes + free));
+    machine.commitAbove(isDue ? 0 : Math.min(factor * MAX_GROUP_BYTES, bytes + free));
   }
 
   void afterBatch(long elapsedNanos) {

@@ -181,7 +181,9 @@ public final class ReadServer {
     // A query may use the database's files or another connection, which show only commits.
     // The commit for an earlier batch of reads may have failed, and lost answered commands.
     return transaction == null
-        || (transaction.commit() && !machine.isFenced() && !health.hasFailed());
+        || ((health.databaseNotes().readsOpenTransaction || transaction.commit())
+            && !machine.isFenced()
+            && !health.hasFailed());
   }
 
   private static Refusal notCommitted() {

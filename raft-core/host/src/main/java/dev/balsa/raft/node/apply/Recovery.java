@@ -230,8 +230,8 @@ final class Recovery<R> {
     }
     if (machine.durable() != null && (Failures.isWorthRetrying(cause) || suspension.isReported())) {
       unstored =
-          failedIndex > 0
-              ? "entry " + failedIndex
+          failedIndex > 0 || entries.size() == 1
+              ? "entry " + Math.max(failedIndex, entries.get(0).index())
               : "entries %s to %s"
                   .formatted(entries.get(0).index(), entries.get(entries.size() - 1).index());
       reopenLater(cause);

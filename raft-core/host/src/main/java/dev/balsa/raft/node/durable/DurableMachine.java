@@ -7,6 +7,7 @@ import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.StorageFaults;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.StateMachine;
+import dev.balsa.raft.spi.TransientStorageException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.BooleanSupplier;
@@ -102,7 +103,14 @@ public final class DurableMachine {
    */
   public void open(long lastIndex) throws IOException {
     disk.add(files.data(), health.databaseNotes());
-    opener.open(lastIndex);
+    try {
+      opener.open(lastIndex);
+    } catch (TransientStorageException e) {
+      throw lacksSpace(e)
+          ? new TransientStorageException(
+              e.getMessage() + "; the disk is full, so free space and start again", e)
+          : e;
+    }
   }
 
   /** The lowest index that the database may report for the current state. For any thread. */

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.jdbc;
+
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.sqlite.SQLiteConnection;
+import org.sqlite.SQLiteErrorCode;
+import org.sqlite.SQLiteException;
+
+/**
+ * Proves that a command's writes have changed nothing on SQLite, so that its rejection need not
+ * roll back and repeat the transaction. A wrong proof would split replicas, so any doubt counts as
+ * a change. Only for strict mode, in which no command sees an earlier one's counters. Not
+ * thread-safe.
+ */
+@NullMarked
+final class WriteEffects {
+  /** At these, SQLite undoes the whole statement, unless a conflict clause says otherwise. */
+  private static final Set<SQLiteErrorCode> ABORTS =
+      Set.of(
+          SQLiteErrorCode.SQLITE_CONSTRAINT_UNIQUE,
+          SQLiteErrorCode.SQLITE_CONSTRAINT_PRIMARYKEY,
+          SQLiteErrorCode.SQLITE_CONSTRAINT_CHECK,
+          SQLiteErrorCode.SQLITE_CONSTRAINT_NOTNULL,
+          SQLiteErrorCode.SQLITE_CONSTRAINT_FOREIGNKEY);
+
+  private final SqlDatabase database;
+  private final Sql sql;
+  private final Journal journal;
+  private @Nullable Traits schema;
+  private boolean mayHaveChanged = true;
+
+  /**
+   * What the schema allows. It is fixed, because a migration reconnects.
+   *
+   * @param isPlain whether a statement changes only rows that it counts, and those that depend on
+   *     them
+   * @param hasSequences whether an insert that is ignored can still advance a sequence
+   */
+  private record Traits(boolean isPlain, boolean hasSequences) {}
+
+  WriteEffects(SqlDatabase database, Sql sql, Journal journal) {
+    this.database = database;
+    this.sql = sql;
+    this.journal = journal;
+  }
+
+  void beginEntry() {
+    mayHaveChanged = database.isH2();
+  }
+
+  boolean mayHaveChanged() {
+    return mayHaveChanged;
+  }
+
+  /** Runs a write that the journal records with these values. */
+  <T> T watch(
+      Statements.Parsed statement, @Nullable Object[] values, GuardedStatements.Work<T> write)
+      throws SQLException {
+    // Beside RETURNING, a row mapper can run other statements.
+    boolean isProvable =
+        !mayHaveChanged && !statement.returnsChangedRows() && !statement.hasConflictClause();
+    mayHaveChanged = true;
+    if (!isProvable || !schema().isPlain) {
+      return write.run();
+    }
+    try {
+      T result = write.run();
+      SqlText text = statement.text();
+      mayHaveChanged =
+          sql.connection().unwrap(SQLiteConnection.class).getDatabase().changes() != 0
+              || text.containsAny("REPLACE")
+              || (schema().hasSequences && text.containsAny("INSERT"));
+      return result;
+    } catch (SQLiteException e) {
+      if (ABORTS.contains(e.getResultCode()) && !statement.text().containsAny("REPLACE")) {
+        journal.forget(values); // or a later undo would fail when it repeats this write
+        mayHaveChanged = false;
+      }
+      throw e;
+    }
+  }
+
+  private Traits schema() throws SQLException {
+    if (schema == null) {
+      List<SqlText> texts =
+          sql.query(
+              "SELECT sql FROM sqlite_master WHERE sql IS NOT NULL",
+              row -> database.parse(row.getString(1)));
+      schema =
+          new Traits(
+              texts.stream()
+                  .noneMatch(
+                      text -> text.containsAny("TRIGGER", "VIRTUAL", "CONFLICT", "DEFERRED")),
+              texts.stream().anyMatch(text -> text.containsAny("AUTOINCREMENT")));
+    }
+    return schema;
+  }
+}
