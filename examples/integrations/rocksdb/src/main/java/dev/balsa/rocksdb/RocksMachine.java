@@ -76,7 +76,9 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
     try {
       RocksNative.load(null); // a subclass may create a cache or a filter in its constructor
     } catch (IOException e) {
-      LOG.debug("RocksDB's library will be loaded from the machine directory", e);
+      LOG.warn(
+          "RocksDB's library is loaded only when a database opens, so a cache or filter in a field fails with UnsatisfiedLinkError; create it in configure, or set java.io.tmpdir to a directory without noexec. The cause: {}",
+          e.getMessage());
     }
   }
 

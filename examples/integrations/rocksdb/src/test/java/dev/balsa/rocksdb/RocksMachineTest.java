@@ -12,11 +12,16 @@ import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Timed;
 import java.nio.ByteBuffer;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.rocksdb.BlockBasedTableConfig;
+import org.rocksdb.Cache;
+import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -26,6 +31,7 @@ import org.rocksdb.TickerType;
 class RocksMachineTest extends MachineContract<RocksMachineTest.Visits> {
   static class Visits extends RocksMachine<Visit, Long> implements Timed, VisitQueries {
     private static final byte[] LEAVES = bytes("leaves/");
+    private static final byte[] CURSOR = bytes("leaves-cursor");
 
     Visits() {
       super(Visit.CODEC, Codec.LONG);
@@ -35,19 +41,32 @@ class RocksMachineTest extends MachineContract<RocksMachineTest.Visits> {
     protected Long apply(Visit visit, long index) throws RocksDBException {
       long count = visits(visit.user()) + 1;
       put(bytes("visits/" + visit.user()), Codec.LONG.encode(count));
-      put(leavesKey(now().plus(visit.stay()), index), bytes(visit.user()));
+      addDeadline(leavesKey(now().plus(visit.stay()), index), bytes(visit.user()));
       return count;
+    }
+
+    private byte[] cursor() {
+      return Objects.requireNonNullElse(get(CURSOR), LEAVES);
+    }
+
+    private void addDeadline(byte[] key, byte[] value) throws RocksDBException {
+      put(key, value);
+      if (Arrays.compareUnsigned(key, cursor()) < 0) {
+        put(CURSOR, key);
+      }
     }
 
     @Override
     public Optional<Instant> nextDeadline() {
-      return scan(LEAVES, 1).stream().findFirst().map(entry -> timeOf(entry.getKey()));
+      return scan(LEAVES, cursor(), 1).stream().findFirst().map(entry -> timeOf(entry.getKey()));
     }
 
     @Override
     public void onTime(Instant now) throws RocksDBException {
       while (nextDeadline().filter(time -> !time.isAfter(now)).isPresent()) {
-        delete(scan(LEAVES, 1).get(0).getKey());
+        byte[] key = scan(LEAVES, cursor(), 1).get(0).getKey();
+        delete(key);
+        put(CURSOR, key);
       }
     }
 
@@ -59,7 +78,7 @@ class RocksMachineTest extends MachineContract<RocksMachineTest.Visits> {
 
     @Override
     public List<String> online() {
-      return scan(LEAVES, 100).stream()
+      return scan(LEAVES, cursor(), 100).stream()
           .map(entry -> new String(entry.getValue(), UTF_8))
           .distinct()
           .toList();
@@ -170,6 +189,61 @@ class RocksMachineTest extends MachineContract<RocksMachineTest.Visits> {
       assertThat(statistics.getTickerCount(TickerType.WAL_FILE_SYNCED)).isZero();
       assertThat(machine.flush()).isCompletedWithValue(1L);
       assertThat(statistics.getTickerCount(TickerType.WAL_FILE_SYNCED)).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void theNextDeadlineStepsOverNoOldOnesAndAnEarlierOneIsFound() throws Exception {
+    RocksDB.loadLibrary();
+    try (Statistics statistics = new Statistics();
+        Visits machine =
+            new Visits() {
+              @Override
+              protected void configure(Options options) {
+                super.configure(options.setStatistics(statistics));
+              }
+            }) {
+      machine.open(context("a"));
+      int passed = Integer.getInteger("deadlines", 2000);
+      for (int i = 1; i <= passed; i++) {
+        machine.addDeadline(Visits.leavesKey(Instant.ofEpochMilli(i), i), bytes("zoe"));
+        machine.commit(i);
+      }
+      machine.onTime(Instant.ofEpochMilli(passed - 1));
+      machine.commit(passed + 1);
+      statistics.reset();
+
+      assertThat(machine.nextDeadline()).contains(Instant.ofEpochMilli(passed));
+      assertThat(statistics.getTickerCount(TickerType.NUMBER_ITER_SKIP)).isBetween(1L, 4L);
+
+      machine.addDeadline(Visits.leavesKey(Instant.EPOCH, 0), bytes("amy"));
+      assertThat(machine.nextDeadline()).contains(Instant.EPOCH);
+    }
+  }
+
+  static final class Sharing extends Visits {
+    private static final Cache CACHE = new LRUCache(256 << 20);
+
+    @Override
+    protected void configure(Options options) {
+      super.configure(options);
+      options.setTableFormatConfig(new BlockBasedTableConfig().setBlockCache(CACHE));
+    }
+  }
+
+  @Test
+  void machinesShareOneCacheThatOutlivesEach() throws Exception {
+    for (String name : List.of("a", "b")) {
+      long before = Sharing.CACHE.getUsage();
+      try (Visits machine = new Sharing()) {
+        machine.open(context(name));
+        machine.put(bytes("key"), new byte[100_000]);
+        machine.commit(1);
+        machine.checkpoint(root.resolve(name + "-copy")).release(); // writes a table file
+
+        assertThat(machine.get(bytes("key"))).hasSize(100_000);
+        assertThat(Sharing.CACHE.getUsage()).isGreaterThan(before + 100_000);
+      }
     }
   }
 }
