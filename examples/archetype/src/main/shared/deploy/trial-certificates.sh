@@ -89,7 +89,8 @@ if [ -n "$name" ]; then
 else
   echo '*' >.gitignore
   for ca in members-ca clients-ca; do
-    quietly req -x509 "${key[@]}" -days 3650 -subj "/CN=$ca" -keyout "$ca.key" -out "$ca.crt"
+    quietly req -x509 "${key[@]}" -days 3650 -subj "/CN=$ca" -addext keyUsage=critical,keyCertSign,cRLSign \
+      -keyout "$ca.key" -out "$ca.crt"
   done
   for name in member ops app; do issue "$name"; done
 fi

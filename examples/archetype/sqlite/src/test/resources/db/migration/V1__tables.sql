@@ -11,5 +11,9 @@ CREATE TABLE stock (
 CREATE TABLE reservations (
   id INTEGER PRIMARY KEY,
   item TEXT NOT NULL REFERENCES stock (item),
-  quantity INTEGER NOT NULL CHECK (quantity > 0)
+  quantity INTEGER NOT NULL CHECK (quantity > 0),
+  expires_at INTEGER NOT NULL
 );
+
+-- Balsa asks for the next deadline after each command.
+CREATE INDEX reservations_by_expiry ON reservations (expires_at);

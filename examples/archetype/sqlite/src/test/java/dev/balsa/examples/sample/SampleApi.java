@@ -3,6 +3,7 @@ package dev.balsa.examples.sample;
 
 import dev.balsa.raft.service.Returns;
 import dev.balsa.remote.Protocol;
+import java.time.Duration;
 import java.util.List;
 
 /**
@@ -24,6 +25,9 @@ public interface SampleApi {
 
   /** The most items in one {@link StockPage}. */
   int PAGE_SIZE = 100;
+
+  /** After this time a reservation expires, and its units are available again. */
+  Duration RESERVATION_TIME = Duration.ofMinutes(15);
 
   /** Changes the state. A rejected command changes nothing, and fails with one of its codes. */
   sealed interface Command {}

@@ -5,6 +5,7 @@ import static dev.balsa.examples.sample.SampleApi.MAX_ITEM_LENGTH;
 import static dev.balsa.examples.sample.SampleApi.MAX_QUANTITY;
 import static dev.balsa.examples.sample.SampleApi.PAGE_SIZE;
 import static dev.balsa.examples.sample.SampleApi.PROTOCOL;
+import static dev.balsa.examples.sample.SampleApi.RESERVATION_TIME;
 
 import dev.balsa.examples.sample.SampleApi.Cancel;
 import dev.balsa.examples.sample.SampleApi.Command;
@@ -26,12 +27,15 @@ import dev.balsa.jdbc.MigrationFiles;
 import dev.balsa.jdbc.SqlDatabase;
 import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.service.RejectedException;
+import dev.balsa.raft.service.Timed;
 import dev.balsa.raft.service.Versioned;
 import dev.balsa.raft.spi.Report;
 import dev.balsa.remote.QueryHandler;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The state machine. Every member applies the same commands to its own database, and must compute
@@ -39,7 +43,7 @@ import java.util.List;
  *
  * <ul>
  *   <li>Keep all state in the database, and none in fields.
- *   <li>Use no clock, random numbers, files or network. For time, implement {@code Timed}.
+ *   <li>Use no clock, random numbers, files or network. For the time, call {@code now()}.
  *   <li>Order rows by a unique key.
  *   <li>Reject a bad command with a {@link RejectedException}, which undoes its writes. Any other
  *       exception halts the service.
@@ -47,7 +51,7 @@ import java.util.List;
  *
  * <p>Balsa makes one call at a time, so the methods need no locks.
  */
-final class SampleMachine extends JdbcMachine<Command, Result> implements Versioned {
+final class SampleMachine extends JdbcMachine<Command, Result> implements Timed, Versioned {
   /** Answers all queries. Mark one that reads many rows as a report, or commands wait for it. */
   static final QueryHandler<SampleMachine, Query, Result> QUERIES =
       QueryHandler.of(SampleMachine::answer).withReport(GetTotals.class, SampleMachine::totals);
@@ -55,10 +59,16 @@ final class SampleMachine extends JdbcMachine<Command, Result> implements Versio
   private static final MigrationFiles SQL_FILES =
       MigrationFiles.load(SampleMachine.class, "db/migration");
 
+  /** Commands wait while rows are deleted, and the WAL needs space for all pages that change. */
+  static final int DELETE_BATCH = 100;
+
   private static final String SELECT_STOCK = "SELECT item, on_hand, reserved FROM stock ";
 
   SampleMachine() {
     super(SqlDatabase.sqlite(), PROTOCOL.commands(), PROTOCOL.results(), SQL_FILES.schema());
+    // Faster on large tables. A connection that you open yourself then misses the latest answered
+    // writes, so read only through this machine.
+    useLongTransactions();
   }
 
   /** The number of the newest SQL file. Return a higher one if a version changes only Java. */
@@ -89,6 +99,21 @@ final class SampleMachine extends JdbcMachine<Command, Result> implements Versio
     }
     // The quick search sends every type of command, so it finds a missing branch.
     throw new IllegalStateException("apply has no branch for " + command);
+  }
+
+  @Override
+  public Optional<Instant> nextDeadline() {
+    return queryInstant("SELECT MIN(expires_at) FROM reservations");
+  }
+
+  /** Deletes old rows in batches. Balsa calls it again for as long as a deadline is overdue. */
+  @Override
+  public void onTime(Instant now) {
+    String expired =
+        "SELECT id FROM reservations WHERE expires_at <= ? ORDER BY expires_at, id LIMIT ?";
+    for (long id : query(expired, row -> row.getLong("id"), now, DELETE_BATCH)) {
+      endReservation(id);
+    }
   }
 
   /** Answers a query. Only one member runs it, so it must not write. */
@@ -153,7 +178,12 @@ final class SampleMachine extends JdbcMachine<Command, Result> implements Versio
       throw RejectedException.of(
           "out-of-stock", "only " + available + " units are available, not " + quantity);
     }
-    update("INSERT INTO reservations (id, item, quantity) VALUES (?, ?, ?)", id, item, quantity);
+    update(
+        "INSERT INTO reservations (id, item, quantity, expires_at) VALUES (?, ?, ?, ?)",
+        id,
+        item,
+        quantity,
+        now().plus(RESERVATION_TIME));
     update("UPDATE stock SET reserved = reserved + ? WHERE item = ?", quantity, item);
     return new Reservation(id, item, quantity);
   }

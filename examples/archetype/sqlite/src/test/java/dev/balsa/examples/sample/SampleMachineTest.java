@@ -4,12 +4,14 @@ package dev.balsa.examples.sample;
 import static dev.balsa.examples.sample.SampleApi.MAX_ITEM_LENGTH;
 import static dev.balsa.examples.sample.SampleApi.MAX_QUANTITY;
 import static dev.balsa.examples.sample.SampleApi.PAGE_SIZE;
+import static dev.balsa.examples.sample.SampleApi.RESERVATION_TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.balsa.examples.sample.SampleApi.Cancel;
 import dev.balsa.examples.sample.SampleApi.Command;
 import dev.balsa.examples.sample.SampleApi.GetReservation;
+import dev.balsa.examples.sample.SampleApi.GetStock;
 import dev.balsa.examples.sample.SampleApi.GetTotals;
 import dev.balsa.examples.sample.SampleApi.ListStock;
 import dev.balsa.examples.sample.SampleApi.Reservation;
@@ -92,5 +94,19 @@ class SampleMachineTest {
     machine.call(new Restock("pear", 5));
     machine.call(new Reserve("apple", 3));
     assertEquals(new Totals(2, 15, 3), machine.ask(SampleMachine.QUERIES::answer, new GetTotals()));
+  }
+
+  @Test
+  void reservationsExpireAlsoIfTheyFillSeveralBatches() {
+    machine.call(new Restock("apple", 1000));
+    for (int i = 0; i <= 2 * SampleMachine.DELETE_BATCH; i++) {
+      machine.call(new Reserve("apple", 1));
+    }
+    machine.advance(RESERVATION_TIME.dividedBy(2));
+    machine.call(new Reserve("apple", 7));
+
+    machine.advance(RESERVATION_TIME.dividedBy(2).plusSeconds(10));
+
+    assertEquals(7, machine.ask(SampleMachine::answer, new GetStock("apple")).reserved());
   }
 }

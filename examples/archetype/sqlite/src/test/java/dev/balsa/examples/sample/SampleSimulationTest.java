@@ -13,6 +13,12 @@ import org.junit.jupiter.api.Test;
  * change here. A failure prints the few steps that cause it.
  */
 class SampleSimulationTest {
+  /**
+   * New code must work at this version, since a cluster keeps it until you raise it. Increase it
+   * once no cluster, log or backup has it.
+   */
+  private static final int OLDEST_DEPLOYED_VERSION = 1;
+
   /** Runs sequences of commands on the machine alone, which is fast enough for every edit. */
   @Test
   void passesTheQuickSearch() {
@@ -29,6 +35,7 @@ class SampleSimulationTest {
   /** The simulator knows no business rules, so state each as an invariant. */
   private static TypedSimulation<Command, Result, SampleMachine> simulation() {
     return Simulation.of(SampleMachine::new, SampleApi.PROTOCOL.commands())
+        .fromVersion(OLDEST_DEPLOYED_VERSION)
         .queries(SampleMachine.QUERIES::answer, SampleApi.PROTOCOL.queries())
         .invariant(
             "reserved is the sum of the reservations, and at most the units on hand",
