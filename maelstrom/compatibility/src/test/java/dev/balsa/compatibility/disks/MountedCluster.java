@@ -116,7 +116,7 @@ final class MountedCluster implements AutoCloseable {
   List<Path> temporaryFiles() throws IOException {
     Pattern temporary =
         Pattern.compile(
-            "/(checkpoints|previous|(staging|ready|installing|installed)-\\d+)/|\\.(part|tmp|next)$");
+            "/(checkpoints|previous|(staging|ready|installing|installed)-\\d+)/|(machines|backup).*\\.(part|tmp|next)$");
     try (Stream<Path> files = Files.walk(home)) {
       return files
           .filter(file -> temporary.matcher(home.relativize(file).toString()).find())
