@@ -158,4 +158,21 @@ class SimulatedReleaseTest {
     assertThat(simulation(idle).allow("no command changes the state").check().toString())
         .doesNotContain("Checked:");
   }
+
+  @Test
+  void anIndexThatIgnoresCaseMeetsTwoSpellings() {
+    Supplier<Notes> unique =
+        () ->
+            new Notes("CREATE UNIQUE INDEX u ON notes (lower(body)) WHERE lower(body) = 'bob'") {
+              @Override
+              protected Long apply(String body, long index) {
+                update("DELETE FROM notes WHERE body = ?", body);
+                return super.apply(body, index);
+              }
+            };
+
+    assertThatThrownBy(Simulation.of(unique, Codec.STRING).fromVersion(1)::checkWithoutFaults)
+        .hasMessageContainingAll("BOB", "refused")
+        .hasMessageNotContaining("ask version()");
+  }
 }

@@ -215,11 +215,8 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
 
   @Override
   public List<String> checks() {
-    if (!reference.hasHadData()) {
-      return List.of(Check.REFERENCE.missed());
-    }
     List<String> marks = new ArrayList<>();
-    marks.add(Check.REFERENCE.made());
+    marks.add(Check.REFERENCE.madeIf(reference.hasHadData()));
     marks.add(reference.hasInvariants() ? Check.INVARIANTS.made() : Check.MODEL.missed());
     marks.add(Check.QUERIES.madeIf(reference.hasReadData()));
     marks.add(Check.STATES.madeIf(hasComparedStates));
@@ -233,6 +230,9 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
     }
     if (rollout.hasVersions()) {
       marks.add(Check.RAISE.madeIf(reference.hasRaisedOnData()));
+    }
+    if (!reference.hasHadData()) {
+      marks.removeAll(List.of(Check.INVARIANTS.made(), Check.TWIN.made(), Check.STATES.missed()));
     }
     return marks;
   }

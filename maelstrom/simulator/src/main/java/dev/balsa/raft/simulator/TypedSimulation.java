@@ -541,6 +541,9 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
               .formatted(oldestVersion, older.version()));
     }
     derived.forEach(DerivedGenerator::prepare);
+    if (oldestVersion > 0 && oldestVersion < current.version()) {
+      derived.forEach(DerivedGenerator::varyCase);
+    }
     replacements.requireAllUsed();
   }
 

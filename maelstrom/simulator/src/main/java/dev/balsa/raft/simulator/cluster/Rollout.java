@@ -55,6 +55,9 @@ public final class Rollout<R> {
   /** Whether each release so far has run on a state with data. */
   private boolean hasDeployedOnData = true;
 
+  /** The same for the current stage. The first needs no restart. */
+  private boolean hasRestartedOnData = true;
+
   /** The member that was asked for a snapshot in the last step, and moves in the next. */
   private @Nullable SimulatedMember<R> nextToMove;
 
@@ -126,7 +129,7 @@ public final class Rollout<R> {
 
   /** Whether members have been upgraded, rolled back and upgraded again, each time with data. */
   public boolean hasUpgradedOnData() {
-    return hasOlderCode && (isComplete() || isRefused) && hasDeployedOnData;
+    return hasOlderCode && (isComplete() || isRefused) && hasDeployedOnData && hasRestartedOnData;
   }
 
   /** The highest application version that a member has been seen to use. */
@@ -158,6 +161,8 @@ public final class Rollout<R> {
             .filter(member -> isOlder(member.machine().delegate()) == deployed.equals(current))
             .toList();
     if (!outdated.isEmpty()) {
+      hasRestartedOnData = hasRestartedOnData || hasData.getAsBoolean();
+
       // The healed cluster must serve within a bound that allows for no restarts.
       if (world.isOpen() && isMove) {
         moveOne(outdated, chance);
@@ -170,7 +175,8 @@ public final class Rollout<R> {
       // Without a command, newer code would take the group for new, and migrate before the
       // rollback.
       stages.remove();
-      hasDeployedOnData &= isComplete() || (!up.isEmpty() && hasData.getAsBoolean());
+      hasDeployedOnData &= hasRestartedOnData;
+      hasRestartedOnData = isComplete();
     }
     if (!isComplete() && !isRefused) {
       long delay = world.isOpen() ? stepNanos : Math.min(stepNanos, MAX_HEALED_STEP_NANOS);

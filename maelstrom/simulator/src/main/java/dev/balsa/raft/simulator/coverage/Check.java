@@ -14,7 +14,9 @@ public enum Check {
   TWIN("restores at every command", ""),
   UPGRADE("upgrade and rollback", "use upgradeFrom, or longer seeds"),
   MOVE("the move to a database", "run longer seeds"),
-  RAISE("the raise of the version", "use fromVersion, or longer seeds");
+  RAISE(
+      "the raise of the version",
+      "use fromVersion, longer seeds, or values that the migration accepts");
 
   private final String words;
   private final String remedy;

@@ -20,6 +20,7 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -72,6 +73,7 @@ public final class DerivedGenerator<T> implements Draw.Generator<T> {
   private final Shaped shaped;
   private final Replacements replacements;
   private @Nullable Node root;
+  private boolean variesCase;
 
   /** {@code remedy} is the call that takes a written generator instead. */
   public DerivedGenerator(Codec<T> codec, Replacements replacements, String remedy) {
@@ -98,6 +100,11 @@ public final class DerivedGenerator<T> implements Draw.Generator<T> {
    */
   public void prepare() {
     root = prepare(shaped.shape(), new Slot("", ""), null);
+  }
+
+  /** Reuses some texts in upper case, since a new unique index often fails on such pairs. */
+  public void varyCase() {
+    variesCase = true;
   }
 
   private Node prepare(Shape shape, Slot slot, Draw.@Nullable Generator<?> ofComponent) {
@@ -233,6 +240,9 @@ public final class DerivedGenerator<T> implements Draw.Generator<T> {
       }
       boolean wantsNeighbor = random.oneIn(NEIGHBOR_ONE_IN) && node.shape.kind() == Kind.SCALAR;
       try {
+        if (wantsNeighbor && variesCase && value instanceof String text) {
+          return encode(node, text.toUpperCase(Locale.ROOT));
+        }
         byte[] bytes = encode(node, value);
         return wantsNeighbor ? scalars.neighbor(node.shape.name(), bytes) : bytes;
       } catch (IOException | RuntimeException e) {

@@ -272,7 +272,8 @@ final class Replay<R, M extends TypedMachine<?, R>> implements AutoCloseable {
   /** For a failure before the raise; otherwise empty. */
   String versionAdvice() {
     int version = control.version();
-    return spec.oldestVersion() == 0 || version >= control.supportedVersion()
+    boolean mayLackGuard = !steps.isEmpty() && steps.get(steps.size() - 1).kind() != Kind.OTHER;
+    return !mayLackGuard || spec.oldestVersion() == 0 || version >= control.supportedVersion()
         ? ""
         : "\nThe group was still at version %s, as it is from a deploy until the raise, so new code must ask version() first.\nIf all your clusters are above version %1$s, and no log or backup is older, raise the number that you pass to fromVersion instead."
             .formatted(version);

@@ -77,6 +77,7 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
   private boolean hasResults;
   private long firstDataIndex = Long.MAX_VALUE;
   private boolean hasImportedData;
+  private boolean hasReadData;
   private boolean hasRaisedOnData;
 
   /**
@@ -201,7 +202,7 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
   }
 
   public boolean hasReadData() {
-    return readings.keySet().stream().anyMatch(index -> index >= firstDataIndex);
+    return hasReadData;
   }
 
   private void checkInvariants(byte[] entry) {
@@ -336,6 +337,7 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
 
   private void checkReadings(M machine, long index) {
     for (Reading<M> reading : readings.getOrDefault(index, List.of())) {
+      hasReadData = hasReadData || (index >= firstDataIndex && hasData(machine));
       machine
           .machineControl()
           .orElseThrow()
