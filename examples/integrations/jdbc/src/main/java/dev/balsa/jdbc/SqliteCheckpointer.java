@@ -312,6 +312,10 @@ final class SqliteCheckpointer implements AutoCloseable {
       if (failure == null && !isClosed) {
         Holder suspect = likelyReader();
         Pages pages = checkpoint(connection, "PASSIVE");
+        if (pages.written < 0) {
+          watchForeignReader(connection, 1); // another checkpoint runs, so nothing new is known
+          return;
+        }
         boolean isHeld = pages.copied < pages.written;
         if (isHeld) {
           backlogPages = pages.written;

@@ -3,6 +3,7 @@ package dev.balsa.raft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.InstallSnapshot;
 import dev.balsa.raft.model.Entry;
@@ -137,7 +138,13 @@ class SnapshotCatchUpTest {
       assertThat(log.text()).containsOnlyOnce("it stores entries more slowly");
     }
     assertThat(lagging()).isOne();
+    for (int i = 0; i < 10; i++) {
+      write(1);
+      cluster.tick(10);
+    }
+    assertThat(HealthAccess.notesOf(leader.node()).outrunMembers()).containsExactly(behind.id);
     catchUp();
+    assertThat(HealthAccess.notesOf(leader.node()).outrunMembers()).isEmpty();
     assertThat(lagging()).isZero();
     assertThat(behind.installed).isEmpty();
   }

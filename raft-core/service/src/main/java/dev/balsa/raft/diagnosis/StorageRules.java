@@ -11,6 +11,7 @@ import dev.balsa.raft.health.StorageFault;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -69,11 +70,6 @@ record StorageRules(ServiceRules service, GroupView group) {
           "%s: another program holds a read transaction on host %s, so SQLite's WAL grows without bound; end that reader (see docs/4-operate/runbook.md#disk-space-is-low)"
               .formatted(name, host));
     }
-    for (long host : group.hosts(this::isOutrun)) {
-      notices.add(
-          "%s: host %s falls behind while it catches up; the leader's log says why"
-              .formatted(name, host));
-    }
   }
 
   void findFaults() {
@@ -88,8 +84,31 @@ record StorageRules(ServiceRules service, GroupView group) {
       group.add(DISK_FULL, hosts, detail, group.step(Action.FREE_SPACE, hosts));
     }
     group.report(DISK_FULL, Action.FREE_SPACE);
-    if (full.isEmpty() && group.hosts(each -> each.has(DISK_FULL)).isEmpty()) {
-      group.report(DISK_FAILING, Action.CHECK_DISK);
+    // A full log makes snapshots fail, and a leader without space makes fetches fail.
+    boolean lacksSupply = full.stream().anyMatch(each -> failsAt(each, StorageFault.Step.SUPPLY));
+    Predicate<ReplicaReport> fails =
+        each ->
+            each.has(DISK_FAILING)
+                && !full.contains(each)
+                && !(lacksSupply && failsAt(each, StorageFault.Step.FETCH));
+    ReplicaReport failing = group.furthest(fails);
+    if (failing != null && group.hosts(each -> each.has(DISK_FULL)).isEmpty()) {
+      List<Long> on = group.hosts(fails);
+      group.add(DISK_FAILING, on, failing.detail(DISK_FAILING), group.step(Action.CHECK_DISK, on));
+    }
+    List<Long> outrun =
+        group.hosts(
+            each ->
+                isOutrun(each)
+                    && Stream.of(DISK_FULL, DISK_FAILING, ProblemKind.APPLY_STALLED)
+                        .noneMatch(each::has)
+                    && each.haltedAt() == 0);
+    if (!outrun.isEmpty()) {
+      group.add(
+          ProblemKind.APPLY_STALLED,
+          outrun,
+          "it cannot catch up; the leader's log says why",
+          group.step(Action.SEND_LESS, outrun));
     }
     List<Long> running = group.voters.stream().filter(host -> !service.isDown(host)).toList();
     if (!running.isEmpty() && group.hosts(StorageRules::isStuck).containsAll(running)) {

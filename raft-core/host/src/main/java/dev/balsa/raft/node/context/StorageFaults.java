@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 public final class StorageFaults {
   /** Java has no type for these errors. The last is SQLite's. */
   private static final Pattern NO_SPACE =
-      Pattern.compile("No space left|not enough space on the disk|quota exceeded|SQLITE_FULL");
+      Pattern.compile(
+          "No space left on device|not enough space on the disk|Dis[kc] quota exceeded|\\[SQLITE_FULL]");
 
   /** A chain of causes can be a cycle. */
   private static final int MAX_DEPTH = 32;

@@ -357,6 +357,6 @@ public final class GroupFeatures<R> {
 
   /** Whether this member leads, and another cannot catch up. For any thread. */
   public boolean outrunsMember() {
-    return !snapshots.trimmer().catchUps().failingMembers().isEmpty();
+    return snapshots.trimmer().catchUps().isFailing();
   }
 }

@@ -11,6 +11,7 @@ import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.storage.LogBudget;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -33,6 +34,9 @@ public final class CatchUps implements GroupPart {
   /** For how many election timeouts a silent member is awaited; a transfer can fill its link. */
   private static final int SILENT_TIMEOUTS = 60;
 
+  /** A burst of writes causes fewer in an ordinary catch-up. */
+  private static final int MAX_SETBACKS = 3;
+
   private static final class CatchUp {
     /** The index of the snapshot that it was offered, 0 if none. It may get a newer one. */
     long snapshot;
@@ -42,6 +46,9 @@ public final class CatchUps implements GroupPart {
 
     long heardAt;
     boolean isFailing;
+
+    /** Further snapshots, and samples with a wider gap, since the gap last shrank. */
+    int setbacks;
   }
 
   private final GroupHandle group;
@@ -52,6 +59,7 @@ public final class CatchUps implements GroupPart {
 
   private long nextSample;
   private long sampledCommit;
+  private volatile boolean isFailing;
   private volatile List<Long> failing = List.of();
 
   CatchUps(HostContext context, GroupHandle group, GroupCore core, LogBudget budget) {
@@ -61,7 +69,12 @@ public final class CatchUps implements GroupPart {
     this.electionTicks = context.options.electionTicks();
   }
 
-  /** The members that answer, but cannot catch up. For any thread. */
+  /** Whether a member that answers has had a setback in its catch-up. For any thread. */
+  public boolean isFailing() {
+    return isFailing;
+  }
+
+  /** Those that keep having them. For any thread. */
   public List<Long> failingMembers() {
     return failing;
   }
@@ -80,11 +93,16 @@ public final class CatchUps implements GroupPart {
   @Override
   public void onStatus(Status status) {
     boolean isSample = group.ticks() >= nextSample;
+    boolean fails = false;
     List<Long> found = List.of();
     List<Status.PeerProgress> peers = status.progress();
     for (int i = 0; i < peers.size(); i++) {
       if (watch(status, peers.get(i), isSample)) {
-        found = Stream.concat(found.stream(), Stream.of(peers.get(i).id())).toList();
+        fails = true;
+        long id = peers.get(i).id();
+        if (Objects.requireNonNull(members.get(id)).setbacks >= MAX_SETBACKS) {
+          found = Stream.concat(found.stream(), Stream.of(id)).toList();
+        }
       }
     }
     if (!members.isEmpty()) {
@@ -94,7 +112,8 @@ public final class CatchUps implements GroupPart {
       nextSample = group.ticks() + SAMPLE_TIMEOUTS * electionTicks;
       sampledCommit = status.hardState().commit();
     }
-    if (!failing.equals(found)) {
+    if (isFailing != fails || !failing.equals(found)) {
+      isFailing = fails;
       failing = found;
     }
   }
@@ -135,6 +154,9 @@ public final class CatchUps implements GroupPart {
       if (lacks > member.lacked && peer.match() < sampledCommit) {
         report(status, peer, member, "it stores entries more slowly than the group commits them");
       }
+      if (lacks < member.lacked && member.lacked != Long.MAX_VALUE) {
+        member.setbacks = 0;
+      }
       member.lacked = lacks;
     }
     return member.isFailing && peer.active();
@@ -152,5 +174,6 @@ public final class CatchUps implements GroupPart {
           why);
     }
     member.isFailing = true;
+    member.setbacks++;
   }
 }

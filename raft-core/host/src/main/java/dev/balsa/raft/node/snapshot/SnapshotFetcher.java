@@ -185,6 +185,7 @@ final class SnapshotFetcher {
           @Override
           public SnapshotStore.Sink begin(long size, long digest) throws IOException {
             bytes = size;
+            group.health().faults().clear(StorageFault.Step.FETCH);
             context.storage.snapshots().removeAbove(group.id(), latest);
             return context.storage.snapshots().receive(group.id(), fetch.snapshot(), size, digest);
           }
@@ -333,7 +334,7 @@ final class SnapshotFetcher {
     if (cause instanceof TransferSpace.Shortage shortage) {
       faults.set(
           StorageFault.Step.FETCH, true, TransferSpace.describe(shortage.missingBytes, "receive"));
-    } else if (failures >= SnapshotSupply.MAX_FAILURES) {
+    } else if (failures >= SnapshotSupply.MAX_FAILURES && core.status().leader() == lastSender) {
       // A change of the leader fails a fetch too. The cause's text may be about the sender's disk.
       faults.set(StorageFault.Step.FETCH, false, "the leader's state cannot be fetched");
     }
