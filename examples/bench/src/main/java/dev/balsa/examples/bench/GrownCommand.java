@@ -58,8 +58,8 @@ final class GrownCommand implements Callable<Integer> {
           "Run the members on these jars of another release. One without reports runs them as queries.")
   private @Nullable String release;
 
-  @Option(names = "--long-transactions", description = "Let the machines use long transactions.")
-  private boolean hasLongTransactions;
+  @Option(names = "--write-buffer", description = "Let the machines use the write buffer.")
+  private boolean hasWriteBuffer;
 
   @Mixin private SizeReport report;
   @Spec private CommandSpec spec;
@@ -74,7 +74,7 @@ final class GrownCommand implements Callable<Integer> {
     }
     var setup =
         new GrownBenchmark.Setup(
-            MemberJvm.classPath(release), steps, Duration.ofSeconds(seconds), hasLongTransactions);
+            MemberJvm.classPath(release), steps, Duration.ofSeconds(seconds), hasWriteBuffer);
     report.run(
         spec,
         sizes,

@@ -25,7 +25,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "orders",
     description = {
-      "Compares three members on SQLite, with and without long transactions, with another release and with replicated PostgreSQL. Bytes and system calls are per order and member.",
+      "Compares three members on SQLite, with and without the write buffer, with another release and with replicated PostgreSQL. Bytes and system calls are per order and member.",
       "Each cluster needs about 1 GB of disk for each million orders."
     },
     mixinStandardHelpOptions = true,

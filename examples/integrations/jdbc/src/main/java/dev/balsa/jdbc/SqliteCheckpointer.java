@@ -68,8 +68,8 @@ final class SqliteCheckpointer implements AutoCloseable {
   private static final Executor THREADS = newThreads();
 
   /**
-   * What long transactions add to the page caches. The generated container has as much memory
-   * beside the heap as in it.
+   * What write buffers add to the page caches. The generated container has as much memory beside
+   * the heap as in it.
    */
   private static final SharedBudget CACHES =
       new SharedBudget(Math.min(128 << 20, Runtime.getRuntime().maxMemory() / 4));
@@ -152,10 +152,7 @@ final class SqliteCheckpointer implements AutoCloseable {
     return Arrays.compare(parts, FIRST_SAFE_VERSION) >= 0;
   }
 
-  /**
-   * Gives a large file a larger page cache, and copies its WAL only at the target size. A round
-   * that ends within a long transaction would sync the file each time.
-   */
+  /** Gives a large file a larger page cache. */
   void enlarge() {
     isEnlarged = true;
   }
@@ -246,9 +243,7 @@ final class SqliteCheckpointer implements AutoCloseable {
         maybeStartRound();
       }
     } else if (pages.written - pages.copied >= FEW_PAGES) {
-      if (!isEnlarged || pages.written >= targetPages) {
-        maybeStartRound();
-      }
+      maybeStartRound();
     } else if (isDraining && running.isDone()) {
       isDraining = false;
       awaitLastRound();

@@ -229,9 +229,9 @@ class ReportsTest {
   }
 
   @Test
-  void withLongTransactionsReadsAndReportsSeeEveryAnsweredCommand() throws Exception {
+  void withTheWriteBufferReadsAndReportsSeeEveryAnsweredCommand() throws Exception {
     Scripted machine = new Scripted(SqlDatabase.sqlite(), List.of(TABLE));
-    machine.useLongTransactions();
+    machine.useWriteBuffer();
     group = SoleMember.start(root, machine, options -> {});
     var open = machine.machineControl().orElseThrow().transactions().orElseThrow();
     int uncommittedReads = 0;

@@ -291,7 +291,7 @@ class StoppedQueriesTest {
   void stoppedReadsOverUncommittedCommandsLoseNothing(boolean isStrict) throws Exception {
     String[] schema = {NOTES, "CREATE TABLE search (body TEXT)"};
     Replica first = start(SqlDatabase.sqlite(), isStrict, schema);
-    first.beforeRestart = Replica::useLongTransactions;
+    first.beforeRestart = Replica::useWriteBuffer;
     Replica reading = first.restart();
     replicas.add(reading);
     reading.allowLongTransactions();

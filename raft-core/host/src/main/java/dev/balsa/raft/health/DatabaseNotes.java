@@ -13,9 +13,6 @@ public final class DatabaseNotes {
   /** Whether a connection that Balsa did not open keeps its write-ahead log from being reused. */
   public volatile boolean hasForeignReader;
 
-  /** Whether its program has asked for longer transactions. */
-  public volatile boolean hasLongTransactions;
-
   /** Whether reads see its open transaction, and so need no commit. */
   public volatile boolean readsOpenTransaction;
 

@@ -32,7 +32,7 @@ public final class GrownBenchmark implements AutoCloseable {
    * @param period the length of "nothing", of a runaway report, and of the time after each step
    */
   public record Setup(
-      String classPath, List<String> steps, Duration period, boolean hasLongTransactions) {}
+      String classPath, List<String> steps, Duration period, boolean hasWriteBuffer) {}
 
   private final Setup setup;
   private final int orders;
@@ -46,8 +46,7 @@ public final class GrownBenchmark implements AutoCloseable {
     this.setup = setup;
     this.orders = orders;
     this.cluster =
-        new OrderCluster(
-            parent.resolve("size-" + orders), setup.classPath, setup.hasLongTransactions);
+        new OrderCluster(parent.resolve("size-" + orders), setup.classPath, setup.hasWriteBuffer);
     this.members = cluster.members;
     this.figures = figures;
     this.progress = progress;

@@ -18,7 +18,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class Orders extends JdbcMachine<Orders.Place, Long> {
   static final int CUSTOMERS = 100_000;
-  static final String LONG_TRANSACTIONS = "orders.long-transactions";
+  static final String WRITE_BUFFER = "orders.write-buffer";
   static final Protocol<Place, Long, Query, Long> PROTOCOL =
       Protocol.of(Place.class, Long.class, Query.class, Long.class);
 
@@ -47,8 +47,8 @@ final class Orders extends JdbcMachine<Orders.Place, Long> {
 
   Orders() {
     super(SqlDatabase.sqlite(), PROTOCOL.commands(), PROTOCOL.results(), SCHEMA);
-    if (Boolean.getBoolean(LONG_TRANSACTIONS)) {
-      useLongTransactions();
+    if (Boolean.getBoolean(WRITE_BUFFER)) {
+      useWriteBuffer();
     }
   }
 

@@ -49,7 +49,8 @@ public final class OrdersBenchmark implements AutoCloseable {
     this.orders = orders;
     this.figures = figures;
     this.progress = progress;
-    clusters.put("long", new OrderCluster(parent.resolve("long"), MemberJvm.classPath(null), true));
+    clusters.put(
+        "buffered", new OrderCluster(parent.resolve("buffered"), MemberJvm.classPath(null), true));
     clusters.put(
         "default", new OrderCluster(parent.resolve("default"), MemberJvm.classPath(null), false));
     if (setup.release != null) {
@@ -61,14 +62,13 @@ public final class OrdersBenchmark implements AutoCloseable {
   }
 
   public void run() throws IOException, InterruptedException {
-    for (OrderCluster cluster : clusters.values()) {
-      cluster.startFilled(orders);
-    }
+
     if (postgres != null) {
       postgres.startFilled(orders);
       var unused = postgres.saturate(16, setup.period);
     }
     for (OrderCluster cluster : clusters.values()) {
+      cluster.startFilled(orders);
       for (int outstanding : List.of(256, 4)) {
         var unused = measure(cluster, OrderMix.READS, outstanding, setup.warmUp.dividedBy(2));
       }

@@ -29,6 +29,7 @@ final class Postgres implements Closeable {
      unix_socket_directories = ''
      shared_buffers = 1GB
      max_wal_size = 4GB
+      wal_keep_size = 1GB
      max_connections = 1100
      """;
   private static final String ORDER =

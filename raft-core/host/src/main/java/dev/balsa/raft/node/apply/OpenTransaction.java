@@ -30,10 +30,10 @@ final class OpenTransaction implements GroupPart {
   private static final long MAX_WORK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /**
-   * Long transactions multiply a group's bounds on heap and work. With more, commits delay writes
-   * too much.
+   * The age if no read ends a transaction. With 5 s, commits delayed writes by a second in {@code
+   * bench grown}.
    */
-  private static final int LONG_FACTOR = 2;
+  private static final long MAX_BUFFERED_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private final HostContext context;
   private final GroupHealth health;
@@ -65,14 +65,14 @@ final class OpenTransaction implements GroupPart {
       beganNanos = nowNanos;
       workNanos = 0;
     }
-    int factor = health.databaseNotes().hasLongTransactions ? LONG_FACTOR : 1;
+    long maxAge = health.databaseNotes().readsOpenTransaction ? MAX_BUFFERED_NANOS : MAX_AGE_NANOS;
     // A replay must meet a full disk or a failed entry again, before the replica serves.
     boolean isDue =
         health.suspension().isSuspended()
-            || nowNanos - beganNanos >= MAX_AGE_NANOS
-            || workNanos >= factor * MAX_WORK_NANOS;
+            || nowNanos - beganNanos >= maxAge
+            || workNanos >= MAX_WORK_NANOS;
     long free = MAX_HOST_BYTES - context.uncommittedBytes.get();
-    machine.commitAbove(isDue ? 0 : Math.min(factor * MAX_GROUP_BYTES, bytes + free));
+    machine.commitAbove(isDue ? 0 : Math.min(MAX_GROUP_BYTES, bytes + free));
   }
 
   void afterBatch(long elapsedNanos) {
