@@ -120,12 +120,12 @@ class OpenTransactionTest {
   }
 
   @Test
-  void manyChangedKeysEndTheTransaction() {
-    for (int key = 0; key < TickBudget.KEYS; key++) {
+  void manyNewKeysEndTheTransaction() {
+    for (int key = 0; key < 8 * TickBudget.KEYS; key++) {
       assertThat(machine().total()).isEqualTo(5);
       group.await(group.clientOf(leader).proposeOnce("key " + key, 1L));
     }
-    assertThat(machine().total()).isEqualTo(15 + TickBudget.KEYS);
+    assertThat(machine().total()).isEqualTo(15 + 8 * TickBudget.KEYS);
   }
 
   @Test
