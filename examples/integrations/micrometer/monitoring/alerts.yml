@@ -246,7 +246,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: a catch-up, a backup or a large command may no longer fit on the disk"
           description: "Enlarge the volume, or delete old rows in batches."
-          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#disk-space-is-low"
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#disk-space"
 
       - alert: BalsaDiskStalled
         expr: balsa_groups_disk_stalled > 0
