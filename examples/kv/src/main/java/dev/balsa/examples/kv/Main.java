@@ -60,6 +60,7 @@ public final class Main {
       // First, because validating the peer URLs creates a logger, which fixes the log settings.
       setUpLogging(command.logLevel());
       sendLogTo(command.logOutputs(), parser);
+      routeGrpcLog(command.logLevel());
       config = command.call();
       command.prepareDataDirectory();
       command.warnings(environment).forEach(LoggerFactory.getLogger(Main.class)::warn);
@@ -125,6 +126,8 @@ public final class Main {
       System.setErr(LogOutputs.open(outputs));
       System.setProperty("org.slf4j.simpleLogger.cacheOutputStream", "true");
       LoggerFactory.getILoggerFactory();
+      // At the debug level gRPC uses the root handler, which likewise keeps its first stream.
+      Logger.getLogger("").getHandlers();
     } catch (IllegalArgumentException e) {
       throw new ParameterException(parser, e.getMessage(), e);
     } finally {
@@ -142,6 +145,10 @@ public final class Main {
     System.setProperty(prefix + "dateTimeFormat", "yyyy-MM-dd'T'HH:mm:ss.SSSXXX");
     System.setProperty(prefix + "showThreadName", "false");
     System.setProperty(prefix + "showShortLogName", "true");
+  }
+
+  /** Must come after {@link #sendLogTo}: the handler creates a logger, which fixes the stream. */
+  private static void routeGrpcLog(String level) {
     // gRPC logs by java.util.logging, and tells of every client that breaks off.
     GRPC.setLevel(level.equals("debug") ? Level.FINE : Level.WARNING);
     if (!level.equals("debug")) {

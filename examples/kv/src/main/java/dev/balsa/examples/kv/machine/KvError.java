@@ -74,7 +74,10 @@ public enum KvError {
   CHANGE_PENDING(Status.Code.UNAVAILABLE, "another change of the members is under way"),
   NOT_A_MEMBER(Status.Code.UNAVAILABLE, "this member does not belong to the cluster"),
   CONFIGURATION_MISMATCH(Status.Code.FAILED_PRECONDITION, "the members are others than expected"),
-  INVALID_CHANGE(Status.Code.FAILED_PRECONDITION, "no such change of the members is possible");
+  INVALID_CHANGE(Status.Code.FAILED_PRECONDITION, "no such change of the members is possible"),
+  WILDCARD_PEER_URL(
+      Status.Code.FAILED_PRECONDITION,
+      "the only member advertises a wildcard peer URL (0.0.0.0 or [::]), which a new member cannot reach; first run 'etcdctl member update ID --peer-urls=URL' with an address of its machine");
 
   private final Status status;
   private final StatusException exception;

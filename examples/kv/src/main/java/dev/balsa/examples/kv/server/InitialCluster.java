@@ -49,10 +49,20 @@ public record InitialCluster(String self, SortedMap<String, List<String>> peerUr
     for (Map.Entry<String, List<String>> member : peerUrls.entrySet()) {
       List<String> urls = PeerUrls.normalized(member.getValue());
       String address = hasNoFixedPort() ? NO_FIXED_PORT : PeerUrls.address(urls);
+      if (isAloneAtWildcard()) {
+        address = PeerUrls.WILDCARD_PLACEHOLDER;
+      }
       members =
           members.and(MemberId.ofFirst(member.getValue(), token), address, PeerUrls.note(urls));
     }
     return members;
+  }
+
+  /** Whether the only member advertises a wildcard, as in the usual command for etcd's image. */
+  boolean isAloneAtWildcard() {
+    return peerUrls.size() == 1
+        && !hasNoFixedPort()
+        && peerUrls.get(self).stream().anyMatch(url -> Url.parse(url).isWildcard());
   }
 
   private boolean hasNoFixedPort() {
@@ -70,6 +80,9 @@ public record InitialCluster(String self, SortedMap<String, List<String>> peerUr
     }
     for (Map.Entry<String, List<String>> member : peerUrls.entrySet()) {
       for (String url : member.getValue()) {
+        if (Url.parse(url).isWildcard() && isAloneAtWildcard()) {
+          continue;
+        }
         String problem = PeerUrls.problemOf(url);
         if (problem != null) {
           return "the peer URL " + url + " of " + member.getKey() + ": " + problem;

@@ -104,7 +104,14 @@ public final class MemberFlags {
    */
   InitialCluster clusterToStart(List<String> defaultUrls, Consumer<String> warn) {
     try {
-      return cluster(defaultUrls);
+      InitialCluster cluster = cluster(defaultUrls);
+      if (cluster.isAloneAtWildcard() && isNew()) {
+        warn.accept(
+            "no other member could reach the peer URL "
+                + String.join(", ", cluster.peerUrls().get(cluster.self()))
+                + "; before you add one, run 'etcdctl member update ID --peer-urls=URL' with an address of this machine");
+      }
+      return cluster;
     } catch (ParameterException e) {
       boolean isStated = initialCluster != null || initialAdvertisePeerUrls != null;
       if (!isStated || !hasLog(dataDirectory())) {
@@ -188,16 +195,10 @@ public final class MemberFlags {
   }
 
   private void checkPeerUrl(String flag, String url) {
-    boolean isWildcard;
     try {
-      isWildcard = Url.parse(url).isWildcard();
+      Url.parse(url);
     } catch (IllegalArgumentException e) {
       throw wrong(flag + ": " + e.getMessage());
-    }
-    if (isWildcard && isNew()) {
-      // The transport would refuse it too, but only when the data directory has been made.
-      throw wrong(
-          "at " + url + " nobody else finds a member; name the address that others reach it at");
     }
   }
 

@@ -17,6 +17,7 @@ import dev.balsa.examples.kv.proto.PutRequest;
 import dev.balsa.examples.kv.server.grpc.Door;
 import dev.balsa.examples.kv.trial.Ports;
 import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.node.Members;
 import dev.balsa.raft.wal.Wal;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -162,7 +163,8 @@ class KvMemberTest {
             "default", new TreeMap<>(Map.of("default", List.of(url))), "etcd-cluster");
     try (Wal wal =
         Wal.openOrFormat(directory.resolve("data"), earlier.clusterId(), earlier.memberId())) {
-      wal.bootstrap(KvMember.GROUP, SnapshotMetadata.bootstrap(earlier.members().membership()));
+      Members stored = Members.none().and(earlier.memberId(), earlier.address(), url);
+      wal.bootstrap(KvMember.GROUP, SnapshotMetadata.bootstrap(stored.membership()));
     }
     start("--listen-peer-urls=" + url);
     kv().put(ServiceFixture.putRequest("a", "1").build());

@@ -182,9 +182,10 @@ class ServerCommandTest {
         .isInstanceOf(ParameterException.class)
         .hasMessageContaining("at http://0.0.0.0:1 nobody else finds this member");
     String listen = "--listen-peer-urls=http://0.0.0.0:2380";
-    assertThatThrownBy(() -> parse(listen, "--initial-advertise-peer-urls=http://0.0.0.0:2380"))
+    assertThatThrownBy(
+            () -> parse(listen, "--initial-cluster=default=http://0.0.0.0:2380,b=http://b:2380"))
         .isInstanceOf(ParameterException.class)
-        .hasMessageContaining("at http://0.0.0.0:2380 nobody else finds a member; name");
+        .hasMessageContaining("nobody else finds a member at 0.0.0.0:2380; name");
     assertThat(parse(listen, "--initial-advertise-peer-urls=http://b:2380").listenPeerUrl())
         .isEqualTo("http://0.0.0.0:2380");
   }

@@ -7,6 +7,7 @@ import dev.balsa.examples.kv.settings.Limits;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.node.Members;
 import java.util.List;
 import java.util.stream.LongStream;
 
@@ -35,6 +36,7 @@ final class MemberRules {
 
   static Wish add(long id, List<String> peerUrls, boolean isLearner, Limits limits) {
     return view -> {
+      requireDialableMembers(view);
       if (limits.isStrictReconfig() && !isLearner) {
         requireStarted(view, view.votersToBe().count() + 1, started(view, view.votersToBe()));
       }
@@ -110,6 +112,15 @@ final class MemberRules {
   private static void requireMember(ClusterView view, long id) throws RequestException {
     if (!view.membership().contains(id)) {
       throw new RequestException(KvError.MEMBER_NOT_FOUND);
+    }
+  }
+
+  /** A new member could never reply to a member that has only a wildcard for its address. */
+  private static void requireDialableMembers(ClusterView view) throws RequestException {
+    for (Member member : view.membership().members()) {
+      if (Members.addressOf(member).equals(PeerUrls.WILDCARD_PLACEHOLDER)) {
+        throw new RequestException(KvError.WILDCARD_PEER_URL);
+      }
     }
   }
 

@@ -16,6 +16,9 @@ import org.slf4j.LoggerFactory;
  * others find it is the first one's.
  */
 public final class PeerUrls {
+  /** The Raft address of a sole member that advertises a wildcard, which no peer could dial. */
+  public static final String WILDCARD_PLACEHOLDER = "wildcard-peer-url.invalid:1";
+
   private static final Logger LOG = LoggerFactory.getLogger(PeerUrls.class);
 
   /** Knows the syntax of peer addresses. Never started, so it has no threads or sockets. */
