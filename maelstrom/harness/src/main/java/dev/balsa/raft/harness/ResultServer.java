@@ -17,6 +17,8 @@ final class ResultServer {
 
   static HttpServer start(Path store, String host, int port) throws IOException {
     Path root = Files.createDirectories(store).toRealPath();
+    // Otherwise Nagle's algorithm delays each body by 40 ms on a connection that stays open.
+    System.getProperties().putIfAbsent("sun.net.httpserver.nodelay", "true");
     HttpServer server;
     try {
       server = HttpServer.create(new InetSocketAddress(host, port), 0);

@@ -208,6 +208,7 @@ abstract class TestCommand implements Callable<Integer> {
       PrintWriter out = spec.commandLine().getOut();
       results.report().toPrettyString().lines().map(Json::printable).forEach(out::println);
       results.reasons().forEach(reason -> out.println("maelstrom: " + reason));
+      out.println(results.verdict().jepsenLine());
       out.println(results.summary());
       out.println(Store.latest(store, workload()).toAbsolutePath());
       out.flush();

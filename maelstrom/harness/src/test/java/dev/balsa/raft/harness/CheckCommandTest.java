@@ -63,7 +63,8 @@ class CheckCommandTest {
   void modelDecidesTheVerdictAndAnomaliesNameTheirLines() throws IOException {
     assertThat(check(STALE_REGISTER)).isEqualTo(1);
     assertThat(out.toString())
-        .contains("stale read", "T2 begins on line 5", "INVALID: 3 operations");
+        .contains(
+            "stale read", "T2 begins on line 5", "Analysis invalid!", "INVALID: 3 operations");
     String flag = "--consistency-models";
     assertThat(check(STALE_REGISTER, flag, "repeatable-read")).isZero();
     assertThat(check(STALE_REGISTER, flag, "strong-read-committed")).isZero();

@@ -64,6 +64,13 @@ class ControlNodesTest {
     assertThat(run.verdict).as(run.output).isEqualTo(control.verdict);
     assertThat(run.output).contains(control.text, "\n" + control.verdict + ": ");
     assertThat(run.store.resolve("latest/results.edn")).exists();
+    String jepsenLine =
+        switch (control.verdict) {
+          case "VALID" -> "Everything looks good!";
+          case "INVALID" -> "Analysis invalid!";
+          default -> "Errors occurred during analysis, but no anomalies found.";
+        };
+    assertThat(run.output).contains("\n" + jepsenLine + "\n" + control.verdict + ": ");
   }
 
   /**

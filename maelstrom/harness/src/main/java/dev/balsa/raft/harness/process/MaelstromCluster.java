@@ -12,12 +12,15 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 
 /** Nodes that speak Maelstrom's protocol on their standard input and output. */
 public final class MaelstromCluster extends Cluster {
@@ -25,6 +28,9 @@ public final class MaelstromCluster extends Cluster {
 
   /** The history keeps every reply, and checking it takes many times their size in heap. */
   private static final long MAX_REPLY_BYTES = Runtime.getRuntime().maxMemory() / 24;
+
+  /** How long a restarted node's peers wait for its setup. It may need them to answer init. */
+  private static final long MAX_PEER_DELAY_MILLIS = 3_000;
 
   private final List<String> command;
   private final Path directory;
@@ -35,6 +41,10 @@ public final class MaelstromCluster extends Cluster {
   private final Thread carrier;
   private final MaelstromClient client;
   private final Map<String, MaelstromClient.Call> introductions = new HashMap<>();
+  private final Map<String, SetupGate> gates = new HashMap<>();
+
+  /** The requests that every new process gets after init. */
+  private final List<ObjectNode> setup = new ArrayList<>();
 
   /**
    * A cluster that does not run yet.
@@ -69,6 +79,7 @@ public final class MaelstromCluster extends Cluster {
     process.onUnexpectedExit(text -> diagnostics().problem(name, process.verdictOfExit(), text));
     ObjectNode init = Json.body("init").put("node_id", name);
     names().forEach(init.putArray("node_ids")::add);
+    Consumer<Envelope> input = behindGate(name, message -> deliver(name, process, message));
     AtomicBoolean hasInit = new AtomicBoolean();
     network.connect(
         name,
@@ -76,11 +87,25 @@ public final class MaelstromCluster extends Cluster {
           // Messages can be in flight when a node restarts, and most nodes fail on any before init.
           if (hasInit.get() || message.body().equals(init)) {
             hasInit.set(true);
-            deliver(name, process, message);
+            input.accept(message);
           }
         });
     introductions.put(name, client.call(name, init));
     return process;
+  }
+
+  private Consumer<Envelope> behindGate(String name, Consumer<Envelope> input) {
+    if (setup.isEmpty()) {
+      return input;
+    }
+    SetupGate gate =
+        new SetupGate(
+            input, message -> message.source().equals("c0") || message.body().has("in_reply_to"));
+    long delayMillis = Math.min(MAX_PEER_DELAY_MILLIS, initTimeout.toMillis() / 2);
+    CompletableFuture.delayedExecutor(delayMillis, TimeUnit.MILLISECONDS)
+        .execute(() -> gate.admit(message -> network.isServer(message.source())));
+    gates.put(name, gate);
+    return gate;
   }
 
   private void deliver(String name, TalkingProcess process, Envelope message) {
@@ -124,20 +149,32 @@ public final class MaelstromCluster extends Cluster {
                 Verdict.INVALID,
                 "answered init without the type init_ok: " + Json.excerpt(answer));
       }
+      SetupGate gate = gates.remove(name);
+      if (gate != null) {
+        for (ObjectNode body : setup) {
+          requireAcknowledged(name, body);
+        }
+        gate.admit(message -> true);
+      }
     }
   }
 
   @Override
   public void askAll(ObjectNode body) throws InterruptedException {
+    setup.add(body);
     for (String name : names()) {
-      long deadline = System.nanoTime() + initTimeout.toNanos();
-      String type = body.path("type").asText();
-      ObjectNode answer = await(name, type, client.call(name, body.deepCopy()), deadline);
-      String violation = answer == null ? null : Schema.EMPTY.violation(body, answer);
-      if (violation != null) {
-        diagnostics()
-            .problem(name, Verdict.INVALID, "did not acknowledge " + type + ": " + violation);
-      }
+      requireAcknowledged(name, body);
+    }
+  }
+
+  private void requireAcknowledged(String name, ObjectNode body) throws InterruptedException {
+    long deadline = System.nanoTime() + initTimeout.toNanos();
+    String type = body.path("type").asText();
+    ObjectNode answer = await(name, type, client.call(name, body.deepCopy()), deadline);
+    String violation = answer == null ? null : Schema.EMPTY.violation(body, answer);
+    if (violation != null) {
+      diagnostics()
+          .problem(name, Verdict.INVALID, "did not acknowledge " + type + ": " + violation);
     }
   }
 

@@ -155,6 +155,7 @@ public final class StoredResults {
   public void print(PrintWriter out) {
     report.toPrettyString().lines().map(Json::printable).forEach(out::println);
     reasons.forEach(reason -> out.println("maelstrom: " + Json.excerpt(reason)));
+    out.println(verdict.jepsenLine());
     out.println(
         verdict + ": " + history.size() + " operations, " + history.count(Outcome.OK) + " ok");
     out.flush();

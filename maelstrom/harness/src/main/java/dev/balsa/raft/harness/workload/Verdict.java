@@ -29,4 +29,13 @@ public enum Verdict {
   public Verdict and(Verdict other) {
     return compareTo(other) >= 0 ? this : other;
   }
+
+  /** The words of Jepsen's verdict line, which scripts search the output for. */
+  public String jepsenLine() {
+    return switch (this) {
+      case VALID -> "Everything looks good!";
+      case UNKNOWN -> "Errors occurred during analysis, but no anomalies found.";
+      case INVALID -> "Analysis invalid!";
+    };
+  }
 }
