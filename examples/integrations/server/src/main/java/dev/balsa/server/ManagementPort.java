@@ -50,6 +50,9 @@ final class ManagementPort implements AutoCloseable {
     this.isLive = isLive;
     this.isReady = isReady;
     this.metrics = metrics;
+    // Otherwise Nagle's algorithm delays each body by 40 ms on a connection that stays open.
+    // The JDK has only this global switch, and reads it when the first server is created.
+    System.getProperties().putIfAbsent("sun.net.httpserver.nodelay", "true");
     server = HttpServer.create(address, 0);
     server.createContext("/", this::serve);
     server.setExecutor(this::runWithDeadline);

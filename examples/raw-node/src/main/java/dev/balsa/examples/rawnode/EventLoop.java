@@ -115,8 +115,7 @@ final class EventLoop implements Transport.Listener {
   @Override
   public Transport.@Nullable RefusedHandshake onHandshake(Transport.Handshake peer) {
     long id = peer.from().id();
-    boolean isKnown = peer.address().isEmpty() || replica.addresses.containsKey(id);
-    if (isKnown || offer(0, () -> replica.connect(id, peer.address()))) {
+    if (peer.address().isEmpty() || offer(0, () -> replica.connectIfUnknown(id, peer.address()))) {
       return null;
     }
     return Transport.RefusedHandshake.of(Transport.HandshakeRefusal.NOT_ALLOWED); // it will retry

@@ -78,6 +78,8 @@ public final class Main {
   private static void serveHttp(int port, HttpApi api) throws IOException {
     // A connection has one request at a time, so this bounds the executor's queue.
     System.setProperty("jdk.httpserver.maxConnections", "1024");
+    // Otherwise Nagle's algorithm delays each body by 40 ms on a connection that stays open.
+    System.getProperties().putIfAbsent("sun.net.httpserver.nodelay", "true");
     HttpServer http = HttpServer.create();
     try {
       http.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);

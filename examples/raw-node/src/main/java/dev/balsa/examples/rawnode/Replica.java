@@ -19,6 +19,7 @@ import dev.balsa.raft.spi.GroupWrite;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.Transport;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -37,11 +38,15 @@ final class Replica {
   /** The log and the transport can serve many Raft groups. This program has one. */
   static final long GROUP = 1;
 
+  /** Long enough to dial a leader that is in none of this member's configurations yet. */
+  static final int FORGET_PEER_TICKS = 50;
+
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
 
   final RawNode raft;
   final Requests requests;
   final Map<Long, String> addresses = new ConcurrentHashMap<>();
+  private final Map<Long, Integer> absentTicks = new HashMap<>();
   private final Store store = new Store();
   private final LogEngine log;
   private final Transport transport;
@@ -80,6 +85,21 @@ final class Replica {
   void tick() {
     raft.tick();
     requests.forgetTimedOutWrites();
+    forgetRemovedPeers();
+  }
+
+  /** Stops dialing a peer that is removed and down. One that still runs may need replies. */
+  private void forgetRemovedPeers() {
+    Membership membership = raft.status().membership();
+    for (long id : List.copyOf(addresses.keySet())) {
+      if (membership.contains(id) || transport.isReachable(id)) {
+        absentTicks.remove(id);
+      } else if (absentTicks.merge(id, 1, Integer::sum) >= FORGET_PEER_TICKS) {
+        absentTicks.remove(id);
+        addresses.remove(id);
+        transport.removePeer(id);
+      }
+    }
   }
 
   /** Call it after each batch of inputs. The whole batch then shares one sync. */
@@ -159,7 +179,13 @@ final class Replica {
     }
   }
 
-  void connect(long id, String address) {
+  void connectIfUnknown(long id, String address) {
+    if (!addresses.containsKey(id)) {
+      connect(id, address);
+    }
+  }
+
+  private void connect(long id, String address) {
     addresses.put(id, address);
     if (id != log.identity().member().id()) {
       transport.addPeer(id, address);

@@ -25,7 +25,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * Three founders and one joining member, each a {@link Replica} on a {@link Wal} with a simulated
@@ -91,6 +93,7 @@ final class SimulatedCluster {
   /** One machine, and its end of the network. */
   final class Host implements Transport {
     final long id;
+    final Set<Long> dialed = new TreeSet<>();
     private final SimulatedFileSystem disk = new SimulatedFileSystem();
     Wal wal;
 
@@ -202,10 +205,19 @@ final class SimulatedCluster {
     }
 
     @Override
-    public void addPeer(long peer, String address) {}
+    public void addPeer(long peer, String address) {
+      dialed.add(peer);
+    }
 
     @Override
-    public void removePeer(long peer) {}
+    public boolean isReachable(long peer) {
+      return isolated != id && isolated != peer;
+    }
+
+    @Override
+    public void removePeer(long peer) {
+      dialed.remove(peer);
+    }
 
     @Override
     public void flush() {}
