@@ -489,10 +489,15 @@ balsa_exec_with_archive() {
 # balsa_take MODULE [REFERENCE]: puts the jars that Maven has made where they are run from, as built at the time of the
 # file REFERENCE, or now.
 balsa_take() {
-  local target="$BALSA_ROOT/$1/target"
+  local target="$BALSA_ROOT/$1/target" listed jar jars=()
+  # Maven never empties target/lib, so after an upgrade it also holds a library's earlier version.
+  listed=$(<"$target/packaged.txt")
+  for jar in "$target"/lib/*.jar; do
+    case $listed in *[/\\]"${jar##*/}"*) jars+=("$jar") ;; esac
+  done
   rm -rf -- "$target/run.new" "$target/run"
   mkdir -- "$target/run.new"
-  cp -- "$target"/main/*.jar "$target"/lib/*.jar "$target/run.new/"
+  cp -- "$target"/main/*.jar ${jars[@]+"${jars[@]}"} "$target/run.new/"
   mv -- "$target/run.new" "$target/run"
   touch ${2:+-r "$2"} -- "$target/run/built"
   if [ "$1" = examples/kv ]; then

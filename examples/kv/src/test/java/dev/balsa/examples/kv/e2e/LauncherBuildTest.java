@@ -111,6 +111,17 @@ class LauncherBuildTest {
   }
 
   @Test
+  void leavesOutALibraryThatTheBuildNoLongerLists() throws IOException {
+    write(ADMIN + "/target/lib/api-1.0.jar", "", CLONED);
+    write(ADMIN + "/target/lib/api-2.0.jar", "", COMPILED);
+
+    run(ADMIN_SCRIPT).succeeds();
+
+    assertThat(root.resolve(ADMIN + "/target/run/api-2.0.jar")).exists();
+    assertThat(root.resolve(ADMIN + "/target/run/api-1.0.jar")).doesNotExist();
+  }
+
+  @Test
   void takesTheJarsOfALaterInstall() throws IOException {
     run(ADMIN_SCRIPT).succeeds();
     write(SOURCE, "changed", PACKAGED.plusSeconds(1));
