@@ -108,7 +108,7 @@
     <bouncycastle.version>1.87</bouncycastle.version>
     <!-- The earlier releases must open the files that this version writes; check with ".ci/compatibility rollback". -->
     <rocksdb.version>8.8.1</rocksdb.version>
-    <sqlite.version>3.49.1.0</sqlite.version>
+    <sqlite.version>3.53.4.0</sqlite.version>
     <micrometer.version>1.18.0</micrometer.version>
     <opentelemetry.version>1.66.0</opentelemetry.version>
     <jmh.version>1.37</jmh.version>
@@ -811,10 +811,7 @@
                 </configuration>
               </execution>
               <execution>
-                <!--
-                  Turns .mvn/unchecked-sources.txt into the regular expression "unchecked.sources". A listed file that is gone
-                  matches in any package of its source root: it has been moved.
-                -->
+                <!-- Turns .mvn/unchecked-sources.txt into the regular expression "unchecked.sources". -->
                 <id>list-unchecked-sources</id>
                 <phase>initialize</phase>
                 <goals>
@@ -831,23 +828,9 @@
                         </linecontainsregexp>
                       </filterchain>
                     </resourcelist>
-                    <pathconvert property="unchecked.in.place" pathsep="|" dirsep="/">
-                      <restrict>
-                        <resources refid="listed"/>
-                        <exists/>
-                      </restrict>
+                    <pathconvert property="unchecked.sources" refid="listed" pathsep="|" dirsep="/">
                       <regexpmapper from="([^/]+/src/(main|test)/java/.*)" to="\1" handledirsep="true"/>
                     </pathconvert>
-                    <pathconvert property="unchecked.moved" pathsep="|" dirsep="/">
-                      <restrict>
-                        <resources refid="listed"/>
-                        <not>
-                          <exists/>
-                        </not>
-                      </restrict>
-                      <regexpmapper from="([^/]+/src/(main|test)/java)/.*/([^/]+)" to="\1/.*/\3" handledirsep="true"/>
-                    </pathconvert>
-                    <property name="unchecked.sources" value="${unchecked.in.place}|${unchecked.moved}"/>
                   </target>
                 </configuration>
               </execution>

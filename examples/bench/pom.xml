@@ -17,8 +17,6 @@
   <properties>
     <jar.directory>${project.build.directory}/main</jar.directory>
     <test.forks>2</test.forks>
-    <!-- Earlier versions cannot checkpoint in the background. -->
-    <sqlite.version>3.53.4.0</sqlite.version>
     <test.compiler>${quick.compiler}</test.compiler>
   </properties>
 

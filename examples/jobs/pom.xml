@@ -37,7 +37,7 @@
     <dependency>
       <groupId>org.xerial</groupId>
       <artifactId>sqlite-jdbc</artifactId>
-      <version>3.53.4.0</version>
+      <version>${sqlite.version}</version>
       <scope>runtime</scope>
     </dependency>
     <dependency>

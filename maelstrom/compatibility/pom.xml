@@ -15,8 +15,6 @@
   <description>Tests against the releases. Maven only compiles them, and .ci/compatibility runs them.</description>
 
   <properties>
-    <!-- As in balsa-jdbc. -->
-    <sqlite.version>3.53.4.0</sqlite.version>
     <h2.version>2.3.232</h2.version>
   </properties>
 

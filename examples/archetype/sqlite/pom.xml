@@ -17,8 +17,6 @@
 
   <properties>
     <release.skip>false</release.skip>
-    <!-- The version with which balsa-jdbc is tested. -->
-    <sqlite.version>3.53.4.0</sqlite.version>
     <test.compiler>${quick.compiler}</test.compiler>
     <generated.resources>${project.build.directory}/generated-resources</generated.resources>
   </properties>

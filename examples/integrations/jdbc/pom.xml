@@ -16,7 +16,6 @@
 
   <properties>
     <release.skip>false</release.skip>
-    <sqlite.version>3.53.4.0</sqlite.version>
     <h2.version>2.3.232</h2.version>
     <!-- For tests only. jOOQ 3.20 needs Java 21. -->
     <jooq.version>3.19.40</jooq.version>
