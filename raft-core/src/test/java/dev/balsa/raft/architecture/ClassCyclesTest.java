@@ -33,7 +33,7 @@ class ClassCyclesTest {
 
   @ArchTest
   static void noCycleOfShardGrows(JavaClasses classes) {
-    assertCyclesAtMost(26, "dev.balsa.raft.shard", classes);
+    assertCyclesAtMost(9, "dev.balsa.raft.shard", classes);
   }
 
   @ArchTest

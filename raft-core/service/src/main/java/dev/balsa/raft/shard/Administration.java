@@ -120,9 +120,9 @@ final class Administration {
   }
 
   void requireValid(long id, List<Long> hosts) {
-    if (id < 1 || id >= Shards.CATALOG_GROUP) {
+    if (id < 1 || id >= ShardConstants.CATALOG_GROUP) {
       throw Catalog.invalid(
-          "a shard id must be 1 to " + (Shards.CATALOG_GROUP - 1) + ", but is " + id);
+          "a shard id must be 1 to " + (ShardConstants.CATALOG_GROUP - 1) + ", but is " + id);
     }
     if (hosts.isEmpty()) {
       throw Catalog.invalid(
@@ -441,7 +441,7 @@ final class Administration {
           ReplicaHealth.whenRemovable(
               cluster,
               task,
-              Shards.CATALOG_GROUP,
+              ShardConstants.CATALOG_GROUP,
               voters,
               rest,
               health -> beginRemoval(task, host));

@@ -14,7 +14,6 @@ import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RestoreLayout;
-import dev.balsa.raft.shard.Resizing.ChosenSizes;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -99,7 +98,7 @@ final class CatalogBackup {
     Status status = cluster.node().status();
     BackupPart part =
         new BackupPart(
-            Shards.CATALOG_GROUP,
+            ShardConstants.CATALOG_GROUP,
             cluster.host().clusterId(),
             status.hardState().commit(),
             Instant.ofEpochMilli(cluster.node().clock().epochMillis()),
@@ -176,7 +175,8 @@ final class CatalogBackup {
             groups.put(id, new RestoreLayout.Group(Cluster.sharedMembers(hosts), Optional.empty()));
           }
         });
-    boolean storesSizes = CHOSEN_GROUP_SIZES.isOn(backup.part(Shards.CATALOG_GROUP).featureLevel());
+    boolean storesSizes =
+        CHOSEN_GROUP_SIZES.isOn(backup.part(ShardConstants.CATALOG_GROUP).featureLevel());
     ChosenSizes sizes = storesSizes ? ChosenSizes.beforeRestore(old) : ChosenSizes.NONE;
     // What it knew of hosts and their replicas concerns the old cluster.
     old.restoreState(
@@ -186,7 +186,8 @@ final class CatalogBackup {
             RaiseRefusals.NONE,
             sizes));
     groups.put(
-        Shards.CATALOG_GROUP, new RestoreLayout.Group(founders, Optional.of(old.snapshot())));
+        ShardConstants.CATALOG_GROUP,
+        new RestoreLayout.Group(founders, Optional.of(old.snapshot())));
     return groups;
   }
 
@@ -196,7 +197,7 @@ final class CatalogBackup {
           BackupException.Reason.UNSUITABLE,
           backup + " holds no catalog; restore it with the builder's own restore, or as one shard");
     }
-    BackupPart part = backup.part(Shards.CATALOG_GROUP);
+    BackupPart part = backup.part(ShardConstants.CATALOG_GROUP);
     if (part.featureLevel() > RaftHost.supportedFeatureLevel()) {
       throw new BackupException(
           BackupException.Reason.TOO_NEW,

@@ -20,7 +20,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -199,36 +198,6 @@ record Cluster(
         shard.obsolete().keySet().stream().sorted().toList(),
         shard.version(),
         problemOf(id));
-  }
-
-  /** For any thread, because a blocked state machine can hold up the dispatcher. */
-  Shards.LocalView localView() {
-    Set<Long> ids = new TreeSet<>(catalog.shards.keySet());
-    ids.addAll(catalog.inventories.keySet());
-    List<Shards.LocalView.Row> rows = new ArrayList<>();
-    for (long id : ids) {
-      try {
-        rows.add(rowOf(id));
-      } catch (ShardException e) {
-        // A snapshot is replacing the catalog.
-      }
-    }
-    return new Shards.LocalView(host, rows, List.copyOf(catalog.draining), catalog.sizes.byGroup());
-  }
-
-  private Shards.LocalView.Row rowOf(long id) {
-    Inventory inventory = catalog.inventory(id);
-    ShardInfo info = catalog.shards.containsKey(id) ? describe(id) : null;
-    boolean hasNoJudge = info == null || !hasQuorum(id, info.replicas()) || isLost(id);
-    return new Shards.LocalView.Row(
-        id,
-        info,
-        inventory.configuration().founding(),
-        catalog.refusals.holds(id) ? node.applicationVersion() : 0,
-        unexpected(id).stream()
-            .filter(copy -> inventory.isKeptOn(copy.host()) || hasNoJudge)
-            .filter(copy -> copy.last().index() > 0)
-            .toList());
   }
 
   private String problemOf(long id) {

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 final class Conversion implements Dispatcher.Follower {
-  private static final Logger LOG = LoggerFactory.getLogger(Shards.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ShardConstants.LOGGER_NAME);
   private static final long RETRY_MILLIS = 200;
   private static final long WARNING_MILLIS = TimeUnit.SECONDS.toMillis(10);
 

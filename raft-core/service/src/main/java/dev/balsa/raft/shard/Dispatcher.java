@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 final class Dispatcher {
-  private static final Logger LOG = LoggerFactory.getLogger(Shards.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ShardConstants.LOGGER_NAME);
   private static final long MIN_POLL_MILLIS = 10;
   private static final long MAX_POLL_MILLIS = 500;
 

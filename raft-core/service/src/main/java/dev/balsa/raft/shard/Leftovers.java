@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 final class Leftovers {
-  private static final Logger LOG = LoggerFactory.getLogger(Shards.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ShardConstants.LOGGER_NAME);
   static final String NO_PROOF = "below feature level 3 it cannot be compared with the shard's log";
 
   /**
@@ -47,7 +47,7 @@ final class Leftovers {
     this.cluster = cluster;
     this.host = cluster.host();
     this.stored = new TreeSet<>(host.storedGroups());
-    stored.removeIf(id -> id < 1 || id >= Shards.CATALOG_GROUP);
+    stored.removeIf(id -> id < 1 || id >= ShardConstants.CATALOG_GROUP);
   }
 
   static String problem(String reason) {

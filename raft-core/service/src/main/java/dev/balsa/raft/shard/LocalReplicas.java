@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 final class LocalReplicas<R, M extends StateMachine<Applied<R>>> {
-  private static final Logger LOG = LoggerFactory.getLogger(Shards.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ShardConstants.LOGGER_NAME);
 
   /** The replicas that take requests. For any thread. */
   final Map<Long, Replica<R, M>> serving = new ConcurrentHashMap<>();

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 final class ReplicaFailures {
-  private static final Logger LOG = LoggerFactory.getLogger(Shards.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ShardConstants.LOGGER_NAME);
 
   /**
    * How long a step fails before that is reported, and the time between reports and between starts.

@@ -56,7 +56,7 @@ record ReplicaHealth(Cluster cluster, long group, Map<Long, String> unhealthy) {
       BooleanSupplier timeout,
       Consumer<ReplicaHealth> next) {
     Set<Long> hosts = new TreeSet<>(before);
-    if (group == Shards.CATALOG_GROUP) {
+    if (group == ShardConstants.CATALOG_GROUP) {
       hosts.addAll(after); // its new voters have a replica already
     }
     task.then(
@@ -99,6 +99,8 @@ record ReplicaHealth(Cluster cluster, long group, Map<Long, String> unhealthy) {
     }
     return "hosts %s cannot leave %s, because a replica that would remain is unhealthy (%s); repair that replica or move it away first"
         .formatted(
-            leaving, group == Shards.CATALOG_GROUP ? "the catalog" : "shard " + group, problems);
+            leaving,
+            group == ShardConstants.CATALOG_GROUP ? "the catalog" : "shard " + group,
+            problems);
   }
 }

@@ -8,15 +8,11 @@ import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.OutcomeUnknownException;
-import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.shard.ShardException.Reason;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -115,14 +111,14 @@ record Resizing(Cluster cluster, Administration calls) {
           List<Long> added = hosts.stream().filter(id -> !cluster.members().isVoter(id)).toList();
           calls.whenReachable(
               task,
-              Shards.CATALOG_GROUP,
+              ShardConstants.CATALOG_GROUP,
               hosts,
               () -> cluster.hasQuorum(hosts) && cluster.unreachable(added).isEmpty(),
               () ->
                   ReplicaHealth.whenRemovable(
                       cluster,
                       task,
-                      Shards.CATALOG_GROUP,
+                      ShardConstants.CATALOG_GROUP,
                       cluster.voters(),
                       hosts,
                       health ->
@@ -134,7 +130,7 @@ record Resizing(Cluster cluster, Administration calls) {
   private void changeVoters(Dispatcher.Task<@Nullable Void> task, List<Long> hosts) {
     recordSize(
         task,
-        Shards.CATALOG_GROUP,
+        ShardConstants.CATALOG_GROUP,
         cluster.members().founding(),
         hosts.size(),
         () -> calls.changeMembers(task, cluster.timeout(), members -> toVoters(members, hosts)));
@@ -184,43 +180,5 @@ record Resizing(Cluster cluster, Administration calls) {
 
   private static List<Long> without(List<Long> hosts, List<Long> others) {
     return hosts.stream().filter(host -> !others.contains(host)).toList();
-  }
-
-  /**
-   * What the catalog stores, from feature level 4, of the recovered or restored groups that the
-   * operator wants smaller than usual. Its components cannot change.
-   *
-   * @param byGroup the number of voters: 1 or 2
-   */
-  record ChosenSizes(Map<Long, Integer> byGroup) {
-    static final ChosenSizes NONE = new ChosenSizes(Map.of());
-    static final Codec<ChosenSizes> CODEC = Codec.of(ChosenSizes.class);
-    private static final int USUAL = 3;
-
-    ChosenSizes {
-      byGroup = Collections.unmodifiableMap(new TreeMap<>(byGroup));
-    }
-
-    /** The size of a shard that was never recovered is a choice too. */
-    static ChosenSizes beforeRestore(Catalog old) {
-      Map<Long, Integer> all = new TreeMap<>(old.sizes.byGroup);
-      old.shards.forEach(
-          (id, shard) -> {
-            Founding founding = old.inventory(id).configuration().founding();
-            if (shard.phase() != ShardInfo.Phase.DELETED
-                && Founding.generationOf(founding.index()) == 0) {
-              all.put(id, old.destination(id).size());
-            }
-          });
-      all.values().removeIf(voters -> voters >= USUAL);
-      return new ChosenSizes(all);
-    }
-
-    ChosenSizes with(long group, int voters) {
-      Map<Long, Integer> next = new TreeMap<>(byGroup);
-      next.put(group, voters);
-      next.values().removeIf(each -> each >= USUAL);
-      return new ChosenSizes(next);
-    }
   }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
-import static dev.balsa.raft.shard.Shards.CATALOG_GROUP;
+import static dev.balsa.raft.shard.ShardConstants.CATALOG_GROUP;
 
 import dev.balsa.raft.backup.BackupInfo;
 import dev.balsa.raft.backup.BackupWriter;

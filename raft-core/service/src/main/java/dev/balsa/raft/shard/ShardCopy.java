@@ -120,7 +120,7 @@ final class ShardCopy {
   }
 
   private void begin(Dispatcher.Task<Boolean> task, Backup backup, long source) {
-    if (source == id || source == Shards.CATALOG_GROUP) {
+    if (source == id || source == ShardConstants.CATALOG_GROUP) {
       throw Catalog.invalid(
           "cannot copy group %s into shard %s; name another shard as the source"
               .formatted(source, id));

@@ -20,7 +20,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 record ShardRecovery(Cluster cluster, Administration calls) {
   CompletableFuture<RecoveryPlan> plan(long id, long source) {
-    if (id == Shards.CATALOG_GROUP) {
+    if (id == ShardConstants.CATALOG_GROUP) {
       return cluster.host().planRecovery(id, source);
     }
     return withCatalog(
@@ -56,7 +56,7 @@ record ShardRecovery(Cluster cluster, Administration calls) {
   }
 
   CompletableFuture<Founding> recover(RecoveryPlan plan) {
-    if (plan.group() == Shards.CATALOG_GROUP) {
+    if (plan.group() == ShardConstants.CATALOG_GROUP) {
       return cluster.host().recover(plan);
     }
     return withCatalog(

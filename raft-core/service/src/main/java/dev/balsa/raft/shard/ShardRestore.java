@@ -35,7 +35,7 @@ record ShardRestore(
     Administration calls,
     LocalReplicas<?, ?> replicas,
     ReplicaReconciler<?, ?> reconciler) {
-  private static final Logger LOG = LoggerFactory.getLogger(Shards.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ShardConstants.LOGGER_NAME);
 
   CompletableFuture<ShardInfo> restore(
       long id, Backup backup, Set<Long> stoppedHosts, RestoreOptions options) {

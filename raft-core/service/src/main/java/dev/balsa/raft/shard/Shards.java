@@ -68,7 +68,7 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
    * The catalog's group id. Shard ids are 1 or more and below it; give groups of your own higher
    * ids.
    */
-  public static final long CATALOG_GROUP = 1_000_000_000_000_000_000L;
+  public static final long CATALOG_GROUP = ShardConstants.CATALOG_GROUP;
 
   private final Codec<C> commands;
   final Cluster cluster;
@@ -497,7 +497,7 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
 
   /** The catalog as this host has it, for a diagnosis. Needs no quorum, and does not block. */
   public LocalView localView() {
-    return cluster.localView();
+    return LocalViews.of(cluster);
   }
 
   /** One shard, also a deleted one, by a linearizable read. */

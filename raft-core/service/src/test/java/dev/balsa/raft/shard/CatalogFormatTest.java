@@ -115,7 +115,10 @@ class CatalogFormatTest {
     assertStored(
         Catalog.Image.CODEC,
         new Catalog.Image(
-            new Catalog.State(Map.of(1L, shard), Set.of(11L), Set.of(12L)), Catalog.Extension.NONE),
+            new Catalog.State(Map.of(1L, shard), Set.of(11L), Set.of(12L)),
+            Catalog.Extension.NONE,
+            RaiseRefusals.NONE,
+            ChosenSizes.NONE),
         "03000000010000000000000001090000000000000002000b4341544348494e475f55500000000100",
         "00000000000003030000000000000004000000000000000500000000000000060000000100000000",
         "000000070000000000000008010000000100000000000000090000000a0000000178000000010000",
@@ -180,7 +183,9 @@ class CatalogFormatTest {
     catalog.restoreState(
         new Catalog.Image(
             new Catalog.State(Map.of(), Set.of(), Set.of()),
-            new Catalog.Extension(Map.of(1L, inventory), true)));
+            new Catalog.Extension(Map.of(1L, inventory), true),
+            RaiseRefusals.NONE,
+            ChosenSizes.NONE));
     assertStored(
         Catalog.Image.CODEC,
         catalog.state(),
