@@ -21,6 +21,9 @@ module dev.balsa.raft {
   exports dev.balsa.raft.trace;
   exports dev.balsa.raft.backup.replay to
       dev.balsa.server;
+  exports dev.balsa.raft.digest to
+      dev.balsa.jdbc,
+      dev.balsa.remote;
   exports dev.balsa.raft.load to
       dev.balsa.raft.simulator,
       dev.balsa.remote,

@@ -10,8 +10,8 @@ import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.SumMachine;
 import dev.balsa.raft.service.TypedClient;
-import dev.balsa.raft.service.TypedStateMachine;
 import dev.balsa.raft.wal.fs.FileSystem;
 import dev.balsa.raft.wal.fs.StorageFile;
 import java.io.IOException;
@@ -51,7 +51,7 @@ class DisturbedHostTest {
         .bootstrap(Members.of("1=m1"))
         .storage(Wal.in(config))
         .transport(MemoryNetwork.turnedByHand().transport("m1"))
-        .stateMachine(new Sum())
+        .stateMachine(new SumMachine())
         .options(options -> options.repair(true).trailingEntries(0))
         .start();
   }
@@ -140,29 +140,5 @@ class DisturbedHostTest {
           }
         };
     return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
-  }
-
-  private static final class Sum extends TypedStateMachine<Long, Long, Long> {
-    private long sum;
-
-    Sum() {
-      super(Codec.LONG, Codec.LONG, Codec.LONG);
-    }
-
-    @Override
-    protected Long apply(Long amount, long index) {
-      sum += amount;
-      return sum;
-    }
-
-    @Override
-    protected Long state() {
-      return sum;
-    }
-
-    @Override
-    protected void restoreState(Long state) {
-      sum = state;
-    }
   }
 }

@@ -81,7 +81,8 @@ class WireFormatTest {
     messages().forEach((name, message) -> actual.put(name, hex(message)));
     LogIdentity self = new LogIdentity(0x77, ROUTE.from(), 9);
     actual.put("hello", hello("", 0));
-    actual.put("accepted", hex(Handshakes.acceptance(UnpooledByteBufAllocator.DEFAULT, self, 1)));
+    actual.put(
+        "accepted", hex(Handshakes.acceptance(UnpooledByteBufAllocator.DEFAULT, self, 1, false)));
     actual.put("refused", refusal(self, RefusedHandshake.of(HandshakeRefusal.WRONG_INCARNATION)));
     actual.put(
         "refused, older copy",

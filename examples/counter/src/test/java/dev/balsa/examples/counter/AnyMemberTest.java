@@ -3,6 +3,7 @@ package dev.balsa.examples.counter;
 
 import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
 import static dev.balsa.raft.waiting.Waits.DEADLINE;
+import static dev.balsa.raft.waiting.Waits.awaitAsserted;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.model.Member;
@@ -64,9 +65,13 @@ class AnyMemberTest {
           MembershipChange.none().updateClientAddress(current, 2, "https://two.example");
       Membership changed = follower.requestMembershipChange(change.expecting(null)).get();
       assertThat(changed.clientAddress(2)).contains("https://two.example");
-      assertThat(leader.status().membership().clientAddress(2)).contains("https://two.example");
-      assertThat(values.get("leaders").getAsLong()).isEqualTo(1);
-      assertThat(values.get("transport_peers_connected").getAsLong()).isEqualTo(1);
+      awaitAsserted(
+          () ->
+              assertThat(leader.status().membership().clientAddress(2))
+                  .contains("https://two.example"));
+      awaitAsserted(() -> assertThat(values.get("leaders").getAsLong()).isEqualTo(1));
+      awaitAsserted(
+          () -> assertThat(values.get("transport_peers_connected").getAsLong()).isEqualTo(1));
     }
   }
 

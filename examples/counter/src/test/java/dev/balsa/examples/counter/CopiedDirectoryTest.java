@@ -15,12 +15,10 @@ import dev.balsa.raft.wal.OfflineRecovery;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -85,18 +83,10 @@ class CopiedDirectoryTest {
     stopAll();
   }
 
-  private void copy(String from, String to) throws IOException {
-    try (Stream<Path> files = Files.walk(root.resolve(from))) {
-      for (Path file : files.toList()) {
-        Files.copy(file, root.resolve(to).resolve(root.resolve(from).relativize(file)));
-      }
-    }
-  }
-
   @Test
   void aCopyOnAnotherPortIsRefusedAndItsOriginalGoesOn() throws IOException {
     foundAndStop();
-    copy("m1", "copy");
+    Directories.copy(root, "m1", "copy");
     start(1, "copy", FreePorts.address()).close();
     RaftNode<Long> original = start(1);
     start(2);
@@ -125,7 +115,7 @@ class CopiedDirectoryTest {
     NettyTransport ofOriginal = lastTransport;
     start(2);
     awaitWrite(original);
-    copy("m1", "copy");
+    Directories.copy(root, "m1", "copy");
     start(1, "copy", FreePorts.address());
     NettyTransport ofCopy = lastTransport;
     await(

@@ -18,12 +18,10 @@ import dev.balsa.raft.wal.OfflineRecovery;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -116,14 +114,6 @@ class FencingTest {
     return OfflineRecovery.of(root.resolve(directory));
   }
 
-  private void copy(String from, String to) throws IOException {
-    try (Stream<Path> files = Files.walk(root.resolve(from))) {
-      for (Path file : files.toList()) {
-        Files.copy(file, root.resolve(to).resolve(root.resolve(from).relativize(file)));
-      }
-    }
-  }
-
   private static void assertServes(Server... servers) {
     for (Server server : servers) {
       assertThat(server.isFenced()).isFalse();
@@ -152,7 +142,7 @@ class FencingTest {
 
   @Test
   void aForcedCopyAtTheAddressOfAnotherMemberStopsNobody() throws IOException {
-    copy("m1", "staging");
+    Directories.copy(root, "m1", "staging");
     offline("staging").forceMembership(Members.of("1=" + address(3)));
     start(1, "staging", address(3)).awaitWrite();
     Server one = start(1);
@@ -206,7 +196,7 @@ class FencingTest {
 
   @Test
   void aCopyOnWhichARecoveryWasRehearsedStopsNobody() throws IOException {
-    copy("m3", "rehearsal");
+    Directories.copy(root, "m3", "rehearsal");
     String elsewhere = FreePorts.address();
     RaftHost isolated = start(3, "rehearsal", elsewhere).host;
     isolated.recover(isolated.planRecovery(1, 0).join()).join();

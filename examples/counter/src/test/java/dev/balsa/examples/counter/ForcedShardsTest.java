@@ -11,7 +11,7 @@ import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftHostBuilder;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Codec;
-import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.service.SumMachine;
 import dev.balsa.raft.shard.ShardInfo;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.testkit.FreePorts;
@@ -39,30 +39,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 class ForcedShardsTest {
   private static final long SHARD = 7;
 
-  static class Sum extends TypedStateMachine<Long, Long, Long> {
-    private long sum;
-
-    Sum() {
-      super(Codec.of(Long.class), Codec.of(Long.class), Codec.of(Long.class));
-    }
-
-    @Override
-    protected Long apply(Long amount, long index) {
-      sum += amount;
-      return sum;
-    }
-
-    @Override
-    protected Long state() {
-      return sum;
-    }
-
-    @Override
-    protected void restoreState(Long state) {
-      sum = state;
-    }
-  }
-
   @TempDir Path root;
   private List<String> addresses;
   private Members founders;
@@ -80,19 +56,19 @@ class ForcedShardsTest {
 
     // Without the catalog, which otherwise races with the shard's first tick.
     try (RaftHost first = host(1, "first").bootstrap(founders).start()) {
-      RaftNode<?> node = first.group(SHARD, new Sum(), founders);
+      RaftNode<?> node = first.group(SHARD, new SumMachine(), founders);
       await(() -> !node.status().membership().founding().isNone());
       node.readIndex().get();
     }
 
     try (RaftHost first = host(1, "first").bootstrap(founders).start();
         RaftHost second = host(2, "emptied").join(addresses.get(0)).start()) {
-      Shards<Long, Long, Sum> shards = shards(first);
-      Shards<Long, Long, Sum> others = shards(second);
+      Shards<Long, Long, SumMachine> shards = shards(first);
+      Shards<Long, Long, SumMachine> others = shards(second);
       assertThat(shards.client(SHARD).proposeOnce("after", 1L).get().value()).isEqualTo(6);
       shards.addHost(2, addresses.get(1)).get();
       await(() -> shards.replica(SHARD).get().node().status().membership().isVoter(2));
-      assertThat(others.read(SHARD, Sum::state).get()).isEqualTo(6);
+      assertThat(others.read(SHARD, SumMachine::total).get()).isEqualTo(6);
     }
   }
 
@@ -104,10 +80,10 @@ class ForcedShardsTest {
     // Without the catalog, which otherwise races with the shard. Group 0 supplies the addresses.
     try (RaftHost first = host(1, "first").bootstrap(founders).start();
         RaftHost second = host(2, "emptied").join(addresses.get(0)).start()) {
-      first.join(0, new Sum(), bothHosts());
-      second.join(0, new Sum(), bothHosts());
-      first.group(SHARD, new Sum(), founders);
-      RaftNode<?> joiner = second.join(SHARD, new Sum(), founders);
+      first.join(0, new SumMachine(), bothHosts());
+      second.join(0, new SumMachine(), bothHosts());
+      first.group(SHARD, new SumMachine(), founders);
+      RaftNode<?> joiner = second.join(SHARD, new SumMachine(), founders);
       await(() -> joiner.status().membership().isVoter(2));
       await(() -> !joiner.status().membership().founding().isNone());
       joiner.readIndex().get();
@@ -115,10 +91,10 @@ class ForcedShardsTest {
 
     try (RaftHost first = host(1, "first").bootstrap(founders).start();
         RaftHost second = host(2, "emptied").join(addresses.get(0)).start()) {
-      Shards<Long, Long, Sum> shards = shards(first);
-      Shards<Long, Long, Sum> others = shards(second);
+      Shards<Long, Long, SumMachine> shards = shards(first);
+      Shards<Long, Long, SumMachine> others = shards(second);
       assertThat(shards.client(SHARD).proposeOnce("after", 1L).get().value()).isEqualTo(6);
-      assertThat(others.read(SHARD, Sum::state).get()).isEqualTo(6);
+      assertThat(others.read(SHARD, SumMachine::total).get()).isEqualTo(6);
     }
   }
 
@@ -126,8 +102,8 @@ class ForcedShardsTest {
   void aShardThatWasBeingMovedArrivesAtItsEmptiedTarget() throws Exception {
     // A target that cannot apply is not promoted, so the move stays open.
     CompletableFuture<Boolean> mayApply = new CompletableFuture<>();
-    Sum stalled =
-        new Sum() {
+    SumMachine stalled =
+        new SumMachine() {
           @Override
           protected Long apply(Long amount, long index) {
             mayApply.join();
@@ -137,7 +113,7 @@ class ForcedShardsTest {
     RaftHost source = host(1, "first").bootstrap(founders).start();
     try (RaftHost second = host(2, "second").join(addresses.get(0)).start()) {
       try (source) {
-        Shards<Long, Long, Sum> shards = shards(source);
+        Shards<Long, Long, SumMachine> shards = shards(source);
         Shards.on(second, Codec.of(Long.class), id -> stalled).start();
         shards.addHost(2, addresses.get(1)).get();
         shards.create(SHARD, Set.of(1L)).get();
@@ -154,18 +130,18 @@ class ForcedShardsTest {
 
     try (RaftHost first = host(1, "first").bootstrap(founders).start();
         RaftHost second = host(2, "emptied").join(addresses.get(0)).start()) {
-      Shards<Long, Long, Sum> shards = shards(first);
-      Shards<Long, Long, Sum> others = shards(second);
+      Shards<Long, Long, SumMachine> shards = shards(first);
+      Shards<Long, Long, SumMachine> others = shards(second);
       await(() -> shards.info(SHARD).get().phase() == ShardInfo.Phase.READY);
       assertThat(others.info(SHARD).get().replicas()).containsExactly(2L);
-      assertThat(others.read(SHARD, Sum::state).get()).isEqualTo(5);
+      assertThat(others.read(SHARD, SumMachine::total).get()).isEqualTo(5);
     }
   }
 
   private void createShardOnBothHosts() throws Exception {
     try (RaftHost first = host(1, "first").bootstrap(founders).start();
         RaftHost second = host(2, "second").join(addresses.get(0)).start()) {
-      Shards<Long, Long, Sum> shards = shards(first);
+      Shards<Long, Long, SumMachine> shards = shards(first);
       shards(second);
       shards.addHost(2, addresses.get(1)).get();
       shards.create(SHARD, Set.of(1L, 2L)).get();
@@ -175,7 +151,7 @@ class ForcedShardsTest {
   }
 
   /** A new shard serves before its level is raised, and at level 0 forcing draws no founding. */
-  private static void awaitFeatureLevel(Shards<Long, Long, Sum> shards) throws Exception {
+  private static void awaitFeatureLevel(Shards<Long, Long, SumMachine> shards) throws Exception {
     awaitSettled(shards.replica(SHARD).get().node());
   }
 
@@ -195,7 +171,7 @@ class ForcedShardsTest {
         .options(options -> options.requestTimeout(Duration.ofSeconds(20)));
   }
 
-  private static Shards<Long, Long, Sum> shards(RaftHost host) throws IOException {
-    return Shards.on(host, Codec.of(Long.class), id -> new Sum()).start();
+  private static Shards<Long, Long, SumMachine> shards(RaftHost host) throws IOException {
+    return Shards.on(host, Codec.of(Long.class), id -> new SumMachine()).start();
   }
 }

@@ -95,14 +95,6 @@ class LostDirectoryTest {
     }
   }
 
-  private void copy(String from, String to) throws IOException {
-    try (Stream<Path> files = Files.walk(root.resolve(from))) {
-      for (Path file : files.toList()) {
-        Files.copy(file, root.resolve(to).resolve(root.resolve(from).relativize(file)));
-      }
-    }
-  }
-
   private void moveAway(String directory) throws IOException {
     Files.move(root.resolve(directory), Files.createTempDirectory(root, "away").resolve(directory));
   }
@@ -191,8 +183,8 @@ class LostDirectoryTest {
   /** Leaves member 3 stopped, with the log of its run before the last. */
   private void backUpAndRunOn() throws IOException {
     nodes.get(3L).close();
-    copy("log3", "logCopy");
-    copy("state3", "stateCopy");
+    Directories.copy(root, "log3", "logCopy");
+    Directories.copy(root, "state3", "stateCopy");
     start(3);
     awaitVoter();
     nodes.get(3L).takeSnapshot().join();

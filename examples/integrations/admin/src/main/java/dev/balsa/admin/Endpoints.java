@@ -3,6 +3,7 @@ package dev.balsa.admin;
 
 import dev.balsa.raft.netty.tls.Certificates;
 import dev.balsa.raft.spi.dns.HostNames;
+import dev.balsa.raft.tls.pem.UnderscoreHostCheck;
 import dev.balsa.remote.proto.AdminGrpc;
 import dev.balsa.remote.proto.AdminGrpc.AdminFutureStub;
 import dev.balsa.remote.proto.BackupsGrpc;

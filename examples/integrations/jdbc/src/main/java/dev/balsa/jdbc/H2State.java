@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.raft.digest.Sha256;
 import dev.balsa.raft.spi.StateMachine.Snapshot;
 import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
@@ -70,7 +71,7 @@ record H2State(Sql reader, Map<String, List<String>> columnsByTable, TableHashes
           ResultSet row =
               statement.executeQuery(
                   "SELECT " + String.join(", ", table.getValue()) + " FROM " + table.getKey())) {
-        MessageDigest sha256 = Schema.sha256();
+        MessageDigest sha256 = Sha256.newDigest();
         BigInteger sum = BigInteger.ZERO;
         while (row.next()) {
           sum = sum.add(hash(row, sha256));

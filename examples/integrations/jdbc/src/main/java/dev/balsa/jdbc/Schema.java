@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.raft.digest.Sha256;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -192,7 +192,7 @@ record Schema(SqlDatabase database, List<String> steps, List<String> migrated) {
    * has nothing else to judge it by.
    */
   List<Long> fingerprints() {
-    MessageDigest sha256 = sha256();
+    MessageDigest sha256 = Sha256.newDigest();
     List<Long> all = new ArrayList<>();
     for (int step = 0; step < steps.size(); step++) {
       byte[] text = withoutSpace(steps.get(step)).getBytes(StandardCharsets.UTF_8);
@@ -213,14 +213,6 @@ record Schema(SqlDatabase database, List<String> steps, List<String> migrated) {
     }
     return statement.has(0, "COMMENT")
         || (statement.has(0, "CREATE") && statement.isAny(1, "TABLE", "VIRTUAL", "VIEW", "INDEX"));
-  }
-
-  static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JVM has SHA-256", e);
-    }
   }
 
   private static String withoutSpace(String step) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.raft.digest.Sha256;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.security.DigestOutputStream;
@@ -26,7 +27,7 @@ record TableHashes(long group, long index, @Nullable MessageDigest digest) {
   private static final int SHOWN_BYTES = 8;
 
   static TableHashes at(long group, long index) {
-    return new TableHashes(group, index, Schema.sha256());
+    return new TableHashes(group, index, Sha256.newDigest());
   }
 
   /** The stream to which the view writes its tables. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.raft.digest.Sha256;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
@@ -253,7 +254,7 @@ final class Replica extends JdbcMachine<Long, String> implements Timed {
   }
 
   static String hash(Snapshot view) throws IOException {
-    MessageDigest sha256 = Schema.sha256();
+    MessageDigest sha256 = Sha256.newDigest();
     try {
       view.writeTo(new DigestOutputStream(OutputStream.nullOutputStream(), sha256));
     } finally {

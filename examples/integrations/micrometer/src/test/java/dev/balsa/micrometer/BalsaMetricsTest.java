@@ -19,8 +19,8 @@ import dev.balsa.raft.node.RaftHostBuilder;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.SumMachine;
 import dev.balsa.raft.service.TypedClient;
-import dev.balsa.raft.service.TypedStateMachine;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.raft.wal.Wal;
@@ -50,23 +50,12 @@ class BalsaMetricsTest {
   private NettyTransport transport;
   private RaftHost host;
 
-  private static final class Echo extends TypedStateMachine<Long, Long, Long> {
-    Echo() {
-      super(Codec.LONG, Codec.LONG, Codec.LONG);
-    }
+  private static final class Echo extends SumMachine {
 
     @Override
     protected Long apply(Long command, long index) {
       return command;
     }
-
-    @Override
-    protected Long state() {
-      return 0L;
-    }
-
-    @Override
-    protected void restoreState(Long state) {}
   }
 
   @BeforeEach

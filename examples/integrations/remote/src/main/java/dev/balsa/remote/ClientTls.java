@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
+import dev.balsa.raft.tls.pem.UnderscoreHostCheck;
 import io.grpc.ChannelCredentials;
 import io.grpc.TlsChannelCredentials;
 import java.security.cert.X509Certificate;

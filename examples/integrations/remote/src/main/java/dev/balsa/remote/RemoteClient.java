@@ -81,7 +81,7 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
 
   private final Protocol<C, R, Q, A> protocol;
   private final Request openSession;
-  private final Hosts hosts;
+  final Hosts hosts;
   private final ClientWatches watches;
   private final Duration timeout;
   private final Duration attemptTimeout;

@@ -2,6 +2,7 @@
 package dev.balsa.remote;
 
 import static dev.balsa.raft.waiting.Waits.await;
+import static dev.balsa.raft.waiting.Waits.awaitAsserted;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.service.Codec;
@@ -73,8 +74,11 @@ class AnswerRetentionTest extends RemoteFixture {
 
     assertOnWire(() -> stub.call(query), "refused", "TIMED_OUT");
 
-    System.gc();
-    assertThat(decoded.get().get()).isNull();
+    awaitAsserted(
+        () -> {
+          System.gc();
+          assertThat(decoded.get().get()).isNull();
+        });
   }
 
   @Test

@@ -6,6 +6,7 @@ import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.netty.tls.Certificates;
+import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.testkit.Loopback;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -217,17 +217,30 @@ class OrderedRemoteTest extends RemoteFixture {
   @Test
   void givingUpNeverCallsACommandRefusedThatHasRun() throws Exception {
     var host = single(server -> server);
+    // On a busy machine the client may give up before its commands arrive. It then gets longer.
+    long scale = 1;
+    while (!givesUpAfterTwoCommandsHaveRun(host, scale)) {
+      scale *= 4;
+    }
+  }
+
+  /** The amounts grow with the timeout, so that late commands of earlier rounds do not count. */
+  private boolean givesUpAfterTwoCommandsHaveRun(TestCluster.Host host, long scale)
+      throws Exception {
     Relay relay = closing(new Relay(portOf(host)));
     var builder = RemoteClient.builder(relay.address()).discovery(false);
-    var client = client(builder.timeout(Duration.ofMillis(1500)));
+    var client = client(builder.timeout(Duration.ofMillis(1500 * scale)));
     var session = awaitServed(client::openOrderedSession);
     relay.dropsResponses = true;
-    var calls = List.of(session.propose(1L), session.propose(1L));
-    await(() -> host.machine.total == 2);
+    var calls = List.of(session.propose(scale), session.propose(scale));
+    await(() -> host.machine.total >= 2 * scale || calls.get(1).isDone());
     relay.cut();
-
+    if (host.machine.total < 2 * scale) {
+      return false;
+    }
     calls.forEach(call -> assertUnknown(call, "has ended"));
     assertThat(failureOf(session.propose(1L)).mayHaveEffect()).isFalse();
+    return true;
   }
 
   @Test

@@ -9,6 +9,7 @@ import com.google.protobuf.ByteString;
 import dev.balsa.raft.diagnosis.Diagnosis;
 import dev.balsa.raft.diagnosis.HostReport;
 import dev.balsa.raft.netty.tls.Certificates;
+import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.HostMetrics;
 import dev.balsa.remote.proto.AdminGrpc;
 import dev.balsa.remote.proto.DataGrpc;
@@ -85,13 +86,16 @@ class PortOutcomesTest extends RemoteFixture {
     unused = data.call(Request.newBuilder().setListQueries(Empty.getDefaultInstance()).build());
     var unusedReport = AdminGrpc.newBlockingStub(channel).inspect(Target.getDefaultInstance());
 
-    assertThat(metrics.callsServed.value()).isEqualTo(2);
-    assertThat(metric(host.server, "served")).isEqualTo(2);
-    assertThat(metrics.callsRejected.value()).isOne();
-    assertThat(metrics.callsInvalid.value()).isEqualTo(nonsense.size());
-    assertThat(metrics.callsFailed.value()).isZero();
-    assertThat(metrics.queryExceptions.value()).isEqualTo(3);
-    assertThat(notices(host)).singleElement().asString().contains("3 queries in a row");
+    awaitAsserted(
+        () -> {
+          assertThat(metrics.callsServed.value()).isEqualTo(2);
+          assertThat(metric(host.server, "served")).isEqualTo(2);
+          assertThat(metrics.callsRejected.value()).isOne();
+          assertThat(metrics.callsInvalid.value()).isEqualTo(nonsense.size());
+          assertThat(metrics.callsFailed.value()).isZero();
+          assertThat(metrics.queryExceptions.value()).isEqualTo(3);
+          assertThat(notices(host)).singleElement().asString().contains("3 queries in a row");
+        });
 
     if (isSharded) {
       host.shards.client(1).execute(1L).get();

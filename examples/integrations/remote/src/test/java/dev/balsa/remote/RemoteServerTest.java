@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.balsa.raft.netty.tls.Certificates;
+import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.remote.Authorizer.Action;
 import dev.balsa.remote.proto.AdminGrpc;
@@ -43,8 +44,10 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 @Tag("slow")
+@Isolated("captures the log")
 class RemoteServerTest extends RemoteFixture {
   private static final Target ALL = Target.getDefaultInstance();
 

@@ -24,6 +24,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
@@ -65,7 +66,8 @@ class SequenceNumbersTest extends RemoteFixture {
     awaitServed(() -> client.execute(0L));
     failures = () -> BEYOND_WINDOW;
     assertThat(client.execute(1L).handle((value, failure) -> failure).get()).isNotNull();
-    Thread.sleep(600); // the longest pause before a retry is 500 ms
+    // The loop runs timers in order, and the longest pause before a retry is 500 ms.
+    client.hosts.loop.schedule(() -> {}, 500, TimeUnit.MILLISECONDS).get();
 
     assertLaterCommandsAcknowledgeEverything(client);
   }

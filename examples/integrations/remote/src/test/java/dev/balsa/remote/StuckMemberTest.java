@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
+import static dev.balsa.raft.waiting.GroupWaits.awaitServed;
 import static dev.balsa.raft.waiting.Waits.await;
 import static dev.balsa.raft.waiting.Waits.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -90,13 +91,15 @@ class StuckMemberTest extends RemoteFixture {
     assertThatThrownBy(second::get).hasMessageContainingAll("TIMED_OUT", "has not begun");
     mayAnswer.complete(true);
     assertThat(first.get()).isEqualTo(7);
-    assertThat(cluster.host(1).node.readLocally(runs::get).get()).isOne();
+    assertThat(awaitServed(() -> cluster.host(1).node.readLocally(runs::get))).isOne();
   }
 
   @Test
   void aBlockedMemberEndsItsWatchesAndItsClientsMove() throws Exception {
     cluster.options = it -> it.requestTimeout(Duration.ofSeconds(1));
+    cluster.clock = new PausableClock();
     cluster.start(directory, 3, false, server -> server);
+    cluster.clock.pause();
     long leader = awaitValue(() -> cluster.host(1).node.status().leader(), id -> id != 0);
     var host = cluster.host(leader % 3 + 1);
     var channel = channel(host.server);
@@ -115,6 +118,8 @@ class StuckMemberTest extends RemoteFixture {
                 .setWatch(WatchRequest.newBuilder().setQuery(encoded("total")))
                 .build());
 
+    await(() -> metric(host.server, "watches") == 1);
+    cluster.clock.resume();
     await(() -> host.node.condition().has(Limit.APPLY_BEHIND));
     // An overloaded machine may cause an election first.
     assertThatThrownBy(watch::get).hasMessageFindingMatch("NOT?_LEADER");

@@ -2,6 +2,7 @@
 package dev.balsa.remote;
 
 import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static dev.balsa.raft.waiting.Waits.await;
 import static dev.balsa.raft.waiting.Waits.awaitNonNull;
 
 import dev.balsa.raft.netty.NettyTransport;
@@ -23,6 +24,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -124,6 +126,10 @@ public final class TestCluster implements AutoCloseable {
   public Supplier<Total> shardMachines = Total::new;
   public Consumer<Members> beforeStart = founders -> {};
   public Consumer<NodeOptions.Builder> options = defaults -> {};
+
+  /** If set, the founders of a single group read this clock. */
+  PausableClock clock;
+
   private Path directory;
   private boolean isSharded;
   private UnaryOperator<RemoteServer.Builder> settings;
@@ -141,7 +147,11 @@ public final class TestCluster implements AutoCloseable {
     }
     beforeStart.accept(members);
     for (int id = 1; id <= count; id++) {
-      launch(id, members);
+      if (clock == null) {
+        launch(id, members);
+      } else {
+        launchOnClock(id, members);
+      }
     }
     awaitSettled(hosts.stream().map(Host::mainGroup).toList());
     return this;
@@ -200,6 +210,23 @@ public final class TestCluster implements AutoCloseable {
     return it;
   }
 
+  private void launchOnClock(int id, Members founders) throws IOException {
+    Host it = host(id);
+    NodeOptions.Builder chosen = NodeOptions.builder();
+    options.accept(chosen);
+    WalConfig log = WalConfig.of(directory.resolve("host" + id)).withSegmentBytes(1 << 20);
+    it.host =
+        RaftHost.manualBuilder(clock)
+            .options(chosen.build())
+            .storage(Wal.openOrFormat(log, founders.clusterId("test"), id, new Random()))
+            .transport(NettyTransport.builder().bind(it.peerAddress).build())
+            .build();
+    it.node = it.host.group(1, it.machine, founders);
+    PausableClock.runAgents(it.host);
+    it.host.start();
+    it.server = settings.apply(it.builder().bind(it.address)).start();
+  }
+
   public Host host(long id) {
     return hosts.get((int) id - 1);
   }
@@ -207,6 +234,10 @@ public final class TestCluster implements AutoCloseable {
   @Override
   public void close() {
     hosts.stream().filter(it -> it.host != null).forEach(it -> it.host.shutdown());
+    if (clock != null) {
+      clock.resume();
+      await(() -> hosts.stream().allMatch(it -> it.host == null || it.host.terminated().isDone()));
+    }
     hosts.forEach(Host::stop);
   }
 }

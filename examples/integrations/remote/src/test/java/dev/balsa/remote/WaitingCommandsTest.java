@@ -9,6 +9,7 @@ import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.remote.proto.DataGrpc;
+import dev.balsa.remote.proto.Request;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.time.Duration;
@@ -44,6 +45,14 @@ class WaitingCommandsTest extends RemoteFixture {
     return host;
   }
 
+  /** The same with its clock stopped, so that admission sees all calls arrive in one instant. */
+  private TestCluster.Host pausedHost(int maxRequests) throws Exception {
+    cluster.clock = new PausableClock();
+    var host = blockedHost(maxRequests);
+    cluster.clock.pause();
+    return host;
+  }
+
   private static RemoteClient.Builder patientWith(TestCluster.Host host) {
     return RemoteClient.builder(host.address)
         .timeout(Duration.ofMinutes(4))
@@ -58,11 +67,12 @@ class WaitingCommandsTest extends RemoteFixture {
 
   @Test
   void theCommandsOfAClosedConnectionDoNotEnterTheLog() throws Exception {
-    var host = blockedHost(1000);
+    var host = pausedHost(1000);
     var client = client(patientWith(host));
     send(client, 100);
     await(() -> metric(host.server, "requests_in_flight") == 100);
     client.close();
+    cluster.clock.resume();
     await(() -> host.host.metrics().proposalsShed.value() >= 100 - IN_LOG - 1);
 
     freeTheApplyThread();
@@ -71,7 +81,7 @@ class WaitingCommandsTest extends RemoteFixture {
 
   @Test
   void aCommandWhoseDeadlinePassesInItsLineDoesNotEnterTheLog() throws Exception {
-    var host = blockedHost(1000);
+    var host = pausedHost(1000);
     var others = send(client(patientWith(host)), 10);
     await(() -> metric(host.server, "requests_in_flight") == 10);
     var stub = DataGrpc.newBlockingStub(channel(host.server));
@@ -81,6 +91,7 @@ class WaitingCommandsTest extends RemoteFixture {
     Throwable late =
         catchThrowable(() -> stub.withDeadlineAfter(2, TimeUnit.SECONDS).call(add(1000).build()));
     assertThat(Status.fromThrowable(late).getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
+    cluster.clock.resume();
     await(() -> host.host.metrics().proposalsShed.value() == 1);
     freeTheApplyThread();
     others.forEach(CompletableFuture::join);
@@ -101,7 +112,7 @@ class WaitingCommandsTest extends RemoteFixture {
 
   @Test
   void maxRequestsRefusesTheLongestLineAndSaysHowLongToWait() throws Exception {
-    var host = blockedHost(80);
+    var host = pausedHost(80);
     var channel = channel(host.server);
     var loud = DataGrpc.newFutureStub(channel);
     Throwable refusal = null;
@@ -109,6 +120,8 @@ class WaitingCommandsTest extends RemoteFixture {
       var call = loud.call(add(1).build());
       int expected = sent;
       await(() -> call.isDone() || metric(host.server, "requests_in_flight") == expected);
+      // A call counts for an instant before it is refused. This ping is answered after that.
+      loud.call(Request.newBuilder().setCancelWatch(0).build()).get();
       refusal = call.isDone() ? catchThrowable(call::get) : null;
     }
     assertThat(refusal).hasMessageContainingAll("ABORTED", "maxRequests=80");
@@ -121,6 +134,7 @@ class WaitingCommandsTest extends RemoteFixture {
     assertThat(open).isBetween(72L, 79L);
     var quiet = DataGrpc.newFutureStub(channel(host.server)).call(add(1).build());
     await(() -> metric(host.server, "requests_in_flight") == open + 1);
+    cluster.clock.resume();
     freeTheApplyThread();
     assertThat(quiet.get().hasValue()).isTrue();
     await(() -> metric(host.server, "requests_in_flight") == 0);

@@ -2,22 +2,16 @@
 package dev.balsa.server;
 
 import dev.balsa.raft.service.Codec;
-import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.service.SumMachine;
 import dev.balsa.remote.Protocol;
 import java.util.Map;
 
 /** A sum, and a whole server for it. */
-class Total extends TypedStateMachine<Long, Long, Long> {
+class Total extends SumMachine {
   static final Protocol<Long, Long, Long, Long> PROTOCOL =
       new Protocol<>(Codec.LONG, Codec.LONG, Codec.LONG, Codec.LONG);
   static final long HALTS_GROUP = Long.MIN_VALUE;
   static final long ENDS_HOST = HALTS_GROUP + 1;
-
-  long total;
-
-  Total() {
-    super(Codec.LONG, Codec.LONG, Codec.LONG);
-  }
 
   public static void main(String[] args) {
     server()
@@ -42,15 +36,5 @@ class Total extends TypedStateMachine<Long, Long, Long> {
     }
     total += amount;
     return total;
-  }
-
-  @Override
-  protected Long state() {
-    return total;
-  }
-
-  @Override
-  protected void restoreState(Long state) {
-    total = state;
   }
 }

@@ -4,7 +4,7 @@ package dev.balsa.spring;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.service.Codec;
-import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.service.SumMachine;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.remote.Protocol;
 import java.io.IOException;
@@ -39,12 +39,7 @@ abstract class Applications {
   @TempDir Path directory;
   private final List<ConfigurableApplicationContext> started = new ArrayList<>();
 
-  static final class Total extends TypedStateMachine<Long, Long, Long> {
-    long total;
-
-    Total() {
-      super(Codec.LONG, Codec.LONG, Codec.LONG);
-    }
+  static final class Total extends SumMachine {
 
     @Override
     protected Long apply(Long amount, long index) {
@@ -56,16 +51,6 @@ abstract class Applications {
       }
       total += amount;
       return total;
-    }
-
-    @Override
-    protected Long state() {
-      return total;
-    }
-
-    @Override
-    protected void restoreState(Long state) {
-      total = state;
     }
   }
 

@@ -2,6 +2,7 @@
 package dev.balsa.raft.dissertation;
 
 import static dev.balsa.raft.testkit.TestNode.id;
+import static dev.balsa.raft.testkit.TestNode.settledLeader;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.message.AppendEntries;
@@ -25,12 +26,6 @@ import org.junit.jupiter.api.Test;
 
 /** Dissertation, section 3.10: leadership is handed over. */
 class LeadershipTransferTest {
-  private static TestNode leader() {
-    TestNode leader = TestNode.member(1, 3).start().becomeLeader();
-    leader.receive(leader.peer(2).accepts(1, 1), leader.peer(3).accepts(1, 1));
-    leader.sent().clear();
-    return leader;
-  }
 
   @Test
   void section310_theTargetLeadsInTheNextTerm() {
@@ -46,7 +41,7 @@ class LeadershipTransferTest {
 
   @Test
   void section310_theTargetIsToldOnlyOnceItHasEverything() {
-    TestNode leader = leader();
+    TestNode leader = settledLeader(3);
     leader.propose("a");
     leader.transferTo(2);
     assertThat(leader.takeSent(TimeoutNow.class)).isEmpty();
@@ -65,7 +60,7 @@ class LeadershipTransferTest {
   @Tag("R-79")
   @Tag("T01")
   void section310_nothingIsProposedMeanwhileAndItGoesOnAfterATimeout() {
-    TestNode leader = leader();
+    TestNode leader = settledLeader(3);
     leader.transferTo(2);
     assertThat(leader.status().transferee()).isEqualTo(2);
     assertThat(leader.propose("a").refusal().reason()).isEqualTo(Reason.TRANSFERRING);
@@ -81,7 +76,7 @@ class LeadershipTransferTest {
   /** A target that is dead is waited for; a quorum that answers says that nobody else leads yet. */
   @Test
   void section310_readsAreAnsweredMeanwhile() {
-    TestNode leader = leader();
+    TestNode leader = settledLeader(3);
     leader.transferTo(2);
     leader.readIndex(1);
     leader.receive(leader.peer(3).answersBeat(1, 1));
@@ -92,7 +87,7 @@ class LeadershipTransferTest {
   /** Whoever had a later entry would refuse the target its vote. */
   @Test
   void section310_theConfigurationRestsOnceTheTargetHasBeenTold() {
-    TestNode leader = leader();
+    TestNode leader = settledLeader(3);
     MembershipChange change =
         MembershipChange.none()
             .addVoter(Member.of(4, "").bound(1004))
@@ -115,7 +110,7 @@ class LeadershipTransferTest {
 
   @Test
   void section310_askingAgainDoesNotPutOffTheDeadline() {
-    TestNode leader = leader();
+    TestNode leader = settledLeader(3);
     leader.transferTo(2);
     for (int i = 0; i < 10; i++) {
       leader.transferTo(2);
@@ -156,14 +151,14 @@ class LeadershipTransferTest {
     node.receive(node.peer(2).saysTimeoutNow(0));
     assertThat(node.role()).as("of an old term").isEqualTo(RoleType.FOLLOWER);
     assertThat(node.term()).isEqualTo(1);
-    TestNode leader = leader();
+    TestNode leader = settledLeader(3);
     leader.receive(leader.peer(2).saysTimeoutNow(1));
     assertThat(leader.role()).isEqualTo(RoleType.LEADER);
   }
 
   @Test
   void section310_onlyAnotherVoterCanBeTheTarget() {
-    TestNode leader = leader();
+    TestNode leader = settledLeader(3);
     assertThat(leader.transferTo(1).reason()).isEqualTo(Reason.NOT_A_MEMBER);
     assertThat(leader.transferTo(9).reason()).isEqualTo(Reason.NOT_A_MEMBER);
     assertThat(leader.propose("a").isAccepted()).isTrue();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.dissertation;
 
+import static dev.balsa.raft.testkit.TestNode.settledLeader;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.model.EntryId;
@@ -18,21 +19,13 @@ import org.junit.jupiter.api.Test;
 class MembershipTest {
   private static final MembershipChange CHANGE = MembershipChange.none();
 
-  /** A leader of three whose first entry is committed. */
-  private static TestNode leader() {
-    TestNode leader = TestNode.member(1, 3).start().becomeLeader();
-    leader.receive(leader.peer(2).accepts(1, 1), leader.peer(3).accepts(1, 1));
-    leader.sent().clear();
-    return leader;
-  }
-
   private static Reason refusal(ProposeResult result) {
     return result.refusal().reason();
   }
 
   @Test
   void section6_aConfigurationIsInForceAsSoonAsItIsAppended() {
-    TestNode leader = leader();
+    TestNode leader = settledLeader(3);
     ProposeResult result = leader.change(CHANGE.remove(3));
     assertThat(result.first()).isEqualTo(new EntryId(1, 2));
     assertThat(leader.status().membership().id()).isEqualTo(new EntryId(1, 2));
@@ -46,7 +39,7 @@ class MembershipTest {
 
   @Test
   void section42_oneChangeAtATime() {
-    TestNode leader = leader();
+    TestNode leader = settledLeader(3);
     assertThat(leader.change(CHANGE.remove(3)).isAccepted()).isTrue();
     assertThat(refusal(leader.change(CHANGE.addLearner(Member.of(4, "")))))
         .isEqualTo(Reason.CHANGE_PENDING);
@@ -56,7 +49,7 @@ class MembershipTest {
 
   @Test
   void section43_moreThanOneVoterGoesThroughAJointConfiguration() {
-    TestNode leader = leader();
+    TestNode leader = settledLeader(3);
     leader.change(CHANGE.addVoter(Member.of(4, "").bound(1004)).remove(3));
     assertThat(leader.status().membership().isJoint()).isTrue();
     assertThat(leader.status().membership().voters()).isEqualTo(IdSet.of(1, 2, 4));
@@ -73,7 +66,7 @@ class MembershipTest {
   /** Its old half alone could still decide otherwise: what commits before it ends nothing. */
   @Test
   void section43_aJointConfigurationIsNotLeftBeforeItIsCommitted() {
-    TestNode leader = leader();
+    TestNode leader = settledLeader(3);
     leader.propose("a");
     leader.change(CHANGE.addVoter(Member.of(4, "").bound(1004)).remove(3));
     leader.receive(leader.peer(2).accepts(1, 2));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.dissertation;
 
+import static dev.balsa.raft.testkit.TestNode.settledLeader;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -23,19 +24,11 @@ import org.junit.jupiter.api.Test;
 
 /** Dissertation, section 6.4: reads that cost no log entry and are never stale. */
 class ReadIndexTest {
-  private static TestNode leader(int size) {
-    TestNode leader = TestNode.member(1, size).start().becomeLeader();
-    for (long id = 2; id <= size; id++) {
-      leader.receive(leader.peer(id).accepts(1, 1));
-    }
-    leader.sent().clear();
-    return leader;
-  }
 
   @Test
   @Tag("R-45")
   void section64_isConfirmedByAQuorumThatAnswersAfterwards() {
-    TestNode leader = leader(5);
+    TestNode leader = settledLeader(5);
     leader.readIndex(1);
     long round = leader.takeSent(Heartbeat.class).get(0).round();
     leader.receive(leader.peer(2).answersBeat(1, round));
@@ -51,7 +44,7 @@ class ReadIndexTest {
   @Test
   @Tag("R-46")
   void section64_ofFourMembersThreeMustAnswer() {
-    TestNode leader = leader(4);
+    TestNode leader = settledLeader(4);
     leader.readIndex(1);
     long round = leader.takeSent(Heartbeat.class).get(0).round();
     leader.receive(leader.peer(2).answersBeat(1, round));
@@ -65,7 +58,7 @@ class ReadIndexTest {
   @Tag("R-40")
   @Tag("P04")
   void section64_anAnswerOfAnEarlierRoundConfirmsNothing() {
-    TestNode leader = leader(3);
+    TestNode leader = settledLeader(3);
     leader.readIndex(1);
     long first = leader.takeSent(Heartbeat.class).get(0).round();
     leader.receive(leader.peer(2).answersBeat(1, first));
@@ -83,7 +76,7 @@ class ReadIndexTest {
   @Test
   @Tag("R-40")
   void section64_aHeartbeatSentBeforeTheReadConfirmsNothing() {
-    TestNode leader = leader(3);
+    TestNode leader = settledLeader(3);
     leader.readIndex(1);
     leader.receive(leader.peer(2).answersBeat(1, 1));
     leader.tick(1);
@@ -95,7 +88,7 @@ class ReadIndexTest {
 
   @Test
   void section64_anAnswerOfARoundThatNeverWasIsNotBelieved() {
-    TestNode leader = leader(3);
+    TestNode leader = settledLeader(3);
     leader.readIndex(1);
     leader.receive(leader.peer(2).answersBeat(1, 99));
     assertThat(leader.reads()).isEmpty();
@@ -123,7 +116,7 @@ class ReadIndexTest {
 
   @Test
   void section64_readsThatArriveTogetherShareARound() {
-    TestNode leader = leader(3);
+    TestNode leader = settledLeader(3);
     for (int i = 1; i <= 100; i++) {
       leader.raw().readIndex(new RequestId(1, i));
     }
@@ -135,7 +128,7 @@ class ReadIndexTest {
 
   @Test
   void section64_aLostRoundIsConfirmedByTheNextHeartbeat() {
-    TestNode leader = leader(3);
+    TestNode leader = settledLeader(3);
     leader.readIndex(1);
     leader.sent().clear();
     leader.tick(1);
@@ -153,7 +146,7 @@ class ReadIndexTest {
 
   @Test
   void section64_theIndexIsThatOfTheMomentBeforeTheRound() {
-    TestNode leader = leader(3);
+    TestNode leader = settledLeader(3);
     leader.readIndex(1);
     leader.propose("a");
     leader.receive(leader.peer(2).accepts(1, 2), leader.peer(2).answersBeat(1, 1));
@@ -165,7 +158,7 @@ class ReadIndexTest {
   @Test
   @Tag("R-41")
   void section64_theIndexIsThatOfTheCommitNotOfTheLeadersDisk() {
-    TestNode leader = leader(3);
+    TestNode leader = settledLeader(3);
     leader.holdWrites(true).propose("a");
     leader.receive(leader.peer(2).accepts(1, 2), leader.peer(3).accepts(1, 2));
     assertThat(leader.commit()).isEqualTo(2);
@@ -194,7 +187,7 @@ class ReadIndexTest {
   @Test
   @Tag("R-45")
   void section64_whoAsksIsAQuorumWithTheLeaderOfThree() {
-    TestNode leader = leader(3);
+    TestNode leader = settledLeader(3);
     leader.receive(leader.peer(3).asksForRead(1, 7));
     assertThat(leader.takeOnly(ReadIndexResponse.class).index()).isEqualTo(1);
     assertThat(leader.sent()).as("no round of heartbeats").isEmpty();
@@ -216,7 +209,7 @@ class ReadIndexTest {
   @Tag("R-45")
   @Tag("R-46")
   void section64_whoAsksIsNoQuorumWithTheLeaderOfFour() {
-    TestNode leader = leader(4);
+    TestNode leader = settledLeader(4);
     leader.receive(leader.peer(3).asksForRead(1, 7));
     assertThat(leader.takeSent(ReadIndexResponse.class)).isEmpty();
     long round = leader.takeSent(Heartbeat.class).get(0).round();
@@ -272,7 +265,7 @@ class ReadIndexTest {
     follower.readIndex(1);
     follower.receive(follower.peer(3).beats(2, EntryId.ZERO));
     assertThat(follower.reads().get(0).refusal().reason()).isEqualTo(Reason.LEADER_CHANGED);
-    TestNode leader = leader(5);
+    TestNode leader = settledLeader(5);
     leader.readIndex(1);
     leader.receive(leader.peer(3).asksForRead(1, 8), leader.peer(3).beats(2, EntryId.ZERO));
     assertThat(leader.reads()).hasSize(1);
@@ -369,7 +362,7 @@ class ReadIndexTest {
   /** Each read of a round is taken off the count, or the queue would fill up for good. */
   @Test
   void section64_readsThatAreAnsweredMakeRoomForOthers() {
-    TestNode leader = leader(4);
+    TestNode leader = settledLeader(4);
     Route asked = leader.peer(2).route();
     for (int turn = 1; turn <= 3; turn++) {
       for (int i = 1; i <= 8000; i++) {

@@ -2,6 +2,7 @@
 package dev.balsa.raft.scenarios;
 
 import static dev.balsa.raft.testkit.TestNode.id;
+import static dev.balsa.raft.testkit.TestNode.settledLeader;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.message.AppendEntries;
@@ -32,16 +33,6 @@ class MembershipScenariosTest {
 
   private static Member bound(long id) {
     return Member.of(id, "").bound(1000 + id);
-  }
-
-  /** A leader whose first entry all have acknowledged. */
-  private static TestNode leader(int size) {
-    TestNode leader = TestNode.member(1, size).start().becomeLeader();
-    for (long peer = 2; peer <= size; peer++) {
-      leader.receive(leader.peer(peer).accepts(1, 1));
-    }
-    leader.sent().clear();
-    return leader;
   }
 
   private static Membership withLearner(long learner, long... voters) {
@@ -81,7 +72,7 @@ class MembershipScenariosTest {
   @Tag("R-32")
   @Tag("R-35")
   void concurrentChangesAreSerialisedAndTheRefusedOneIsTold() {
-    TestNode leader = leader(3);
+    TestNode leader = settledLeader(3);
     EntryId seen = leader.status().membership().id();
     assertThat(leader.change(CHANGE.addLearner(bound(4)).expecting(seen)).isAccepted()).isTrue();
     assertThat(refusal(leader.change(CHANGE.addLearner(bound(5)).expecting(seen))))
@@ -118,7 +109,7 @@ class MembershipScenariosTest {
 
   @Test
   void aLearnerThatFellSilentHasNotCaughtUp() {
-    TestNode leader = leader(3);
+    TestNode leader = settledLeader(3);
     leader.change(CHANGE.addLearner(bound(4)));
     leader.receive(leader.peer(2).accepts(1, 2), leader.peer(4).accepts(1, 2));
     for (int i = 0; i < 10; i++) {
@@ -189,7 +180,7 @@ class MembershipScenariosTest {
   @Test
   @Tag("R-24")
   void aJointPhaseThatIsLeftByHandStaysUntilThen() {
-    TestNode leader = leader(3);
+    TestNode leader = settledLeader(3);
     ProposeResult result = leader.change(CHANGE.remove(2).addVoter(bound(4)).leavingExplicitly());
     leader.receive(leader.peer(2).accepts(1, 2));
     assertThat(leader.commit()).as("4 has not answered").isEqualTo(1);
@@ -211,7 +202,7 @@ class MembershipScenariosTest {
   @Tag("R-25")
   @Tag("R-80")
   void aRemovedLeaderLeadsOnWithoutCountingItselfThenHandsOver() {
-    TestNode leader = leader(3);
+    TestNode leader = settledLeader(3);
     leader.change(CHANGE.remove(1));
     leader.receive(leader.peer(2).accepts(1, 2));
     assertThat(leader.commit()).as("one of 2 and 3").isEqualTo(1);
@@ -269,7 +260,7 @@ class MembershipScenariosTest {
   @Test
   @Tag("R-37")
   void aTransferEndsWhenItsTargetIsRemoved() {
-    TestNode leader = leader(3);
+    TestNode leader = settledLeader(3);
     leader.propose("a");
     assertThat(leader.transferTo(3)).isNull();
     assertThat(refusal(leader.propose("b"))).isEqualTo(Reason.TRANSFERRING);
@@ -285,7 +276,7 @@ class MembershipScenariosTest {
   @Test
   @Tag("R-38")
   void nobodyHandsOverToAVoterThatIsOnItsWayOut() {
-    TestNode leader = leader(3);
+    TestNode leader = settledLeader(3);
     leader.change(CHANGE.remove(3).addVoter(bound(4)).leavingExplicitly());
     assertThat(leader.status().membership().outgoingVoters().contains(3)).isTrue();
     assertThat(leader.transferTo(3).reason()).isEqualTo(Reason.NOT_A_MEMBER);
@@ -374,7 +365,7 @@ class MembershipScenariosTest {
   @Test
   @Tag("R-16")
   void aRemovedMemberOfANewerTermDoesNotDeposeTheLeader() {
-    TestNode leader = leader(3);
+    TestNode leader = settledLeader(3);
     leader.change(CHANGE.remove(3));
     leader.receive(leader.peer(2).accepts(1, 2));
     leader.receive(new AppendEntriesResponse(leader.peer(3).route(), 9, true, 0, EntryId.ZERO));
@@ -407,7 +398,7 @@ class MembershipScenariosTest {
   @Test
   @Tag("R-36")
   void aNewMemberIsSentToAtOnce() {
-    TestNode leader = leader(3);
+    TestNode leader = settledLeader(3);
     leader.change(CHANGE.addLearner(bound(4)));
     assertThat(lastAppend(leader).to()).isEqualTo(4);
     leader.receive(leader.peer(4).rejects(1, 2, EntryId.ZERO));
@@ -434,7 +425,7 @@ class MembershipScenariosTest {
   @Test
   @Tag("R-34")
   void whatTheOldDiskAcknowledgedCountsForNothingUnderTheNewOne() {
-    TestNode leader = leader(3);
+    TestNode leader = settledLeader(3);
     leader.propose("a");
     AppendEntriesResponse late = leader.peer(3).accepts(1, 2);
     leader.change(CHANGE.remove(3));
@@ -456,7 +447,7 @@ class MembershipScenariosTest {
   @Tag("R-31")
   @Tag("R-28")
   void aRestartFindsWhatTheLogSaysAndATruncationTakesItBack() {
-    TestNode leader = leader(3);
+    TestNode leader = settledLeader(3);
     leader.change(CHANGE.remove(3));
     AppendEntries append = lastAppend(leader);
     TestNode node = TestNode.member(2, 3).start();
@@ -479,7 +470,7 @@ class MembershipScenariosTest {
   @Test
   @Tag("R-29")
   void aSnapshotDiscardsAnUncommittedConfiguration() {
-    TestNode leader = leader(3);
+    TestNode leader = settledLeader(3);
     leader.change(CHANGE.remove(3));
     AppendEntries append = lastAppend(leader);
     TestNode node = TestNode.member(2, 3).start();
@@ -498,7 +489,7 @@ class MembershipScenariosTest {
   /** Reads that wait for one who is removed do not wait any more. */
   @Test
   void readsAreConfirmedByThoseWhoAreLeft() {
-    TestNode leader = leader(2);
+    TestNode leader = settledLeader(2);
     leader.readIndex(1);
     assertThat(leader.reads()).isEmpty();
     leader.change(CHANGE.remove(2));
@@ -510,7 +501,7 @@ class MembershipScenariosTest {
   @Test
   @Tag("R-34")
   void whoComesBackIsNotForgottenWhenItsTimeToLeaveIsUp() {
-    TestNode leader = leader(3);
+    TestNode leader = settledLeader(3);
     leader.change(CHANGE.remove(3));
     leader.receive(leader.peer(2).accepts(1, 2));
     assertThat(leader.change(CHANGE.addVoter(bound(3))).isAccepted()).isTrue();
@@ -528,7 +519,7 @@ class MembershipScenariosTest {
   /** What commits before the removal does not start the time for which the removed is sent to. */
   @Test
   void whoIsBeingRemovedIsSentToUntilTheRemovalIsCommitted() {
-    TestNode leader = leader(3);
+    TestNode leader = settledLeader(3);
     leader.propose("a");
     leader.change(CHANGE.remove(3));
     leader.receive(leader.peer(2).accepts(1, 2));

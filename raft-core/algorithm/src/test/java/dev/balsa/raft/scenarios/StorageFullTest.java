@@ -2,6 +2,7 @@
 package dev.balsa.raft.scenarios;
 
 import static dev.balsa.raft.testkit.TestNode.id;
+import static dev.balsa.raft.testkit.TestNode.settledLeader;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.message.AppendEntries;
@@ -34,13 +35,6 @@ class StorageFullTest {
     return cluster;
   }
 
-  private static TestNode leader() {
-    TestNode leader = TestNode.member(1, 3).start().becomeLeader();
-    leader.receive(leader.peer(2).accepts(1, 1), leader.peer(3).accepts(1, 1));
-    leader.sent().clear();
-    return leader;
-  }
-
   private static void setFull(CoreCluster cluster, long id, boolean full) {
     cluster.node(id).raw().storageFull(full);
   }
@@ -66,7 +60,7 @@ class StorageFullTest {
 
   @Test
   void aForwardedProposalIsRefusedToo() {
-    TestNode leader = leader();
+    TestNode leader = settledLeader(3);
     leader.raw().storageFull(true);
     leader.receive(leader.peer(2).forwards(1, 1, "a"));
     ProposeResponse answer = leader.takeOnly(ProposeResponse.class);
@@ -79,7 +73,7 @@ class StorageFullTest {
   /** An operator's change waits for room; what brings the configuration to rest does not. */
   @Test
   void aFullLeaderTakesNoNewChangeOfMembersAndFinishesTheOneUnderWay() {
-    TestNode leader = leader();
+    TestNode leader = settledLeader(3);
     leader.raw().storageFull(true);
     Membership before = leader.status().membership();
     Refusal refusal = leader.change(MembershipChange.none().remove(2)).refusal();
@@ -227,7 +221,7 @@ class StorageFullTest {
 
   @Test
   void aHandOverThatFailsIsTriedAgainAfterAWhile() {
-    TestNode leader = leader();
+    TestNode leader = settledLeader(3);
     leader.raw().storageFull(true);
     int begun = 0;
     long before = 0;
@@ -243,7 +237,7 @@ class StorageFullTest {
 
   @Test
   void noHandOverToOneThatIsFullAsWell() {
-    TestNode leader = leader();
+    TestNode leader = settledLeader(3);
     leader.raw().storageFull(true);
     for (int i = 0; i < 12; i++) {
       leader.receive(leader.peer(2).answersBeatFull(1, 0), leader.peer(3).answersBeatFull(1, 0));
@@ -257,7 +251,7 @@ class StorageFullTest {
   /** Somebody asked for that target; it is given its time before the leader chooses by itself. */
   @Test
   void aHandOverThatWasAskedForIsNotReplaced() {
-    TestNode leader = leader();
+    TestNode leader = settledLeader(3);
     for (int i = 0; i < 12; i++) {
       leader.tick(1).receive(leader.peer(2).answersBeat(1, 0), leader.peer(3).answersBeat(1, 0));
     }
@@ -274,7 +268,7 @@ class StorageFullTest {
   /** Nothing else would ever show that it got lost, and the change would stay pending. */
   @Test
   void aFullPeersLostAnswerIsAskedForAgain() {
-    TestNode leader = leader();
+    TestNode leader = settledLeader(3);
     leader.receive(leader.peer(2).answersBeatFull(1, 0), leader.peer(2).accepts(1, 1));
     EntryId change = leader.change(MembershipChange.none().remove(3)).first();
     leader.sent().clear();
@@ -285,7 +279,7 @@ class StorageFullTest {
   /** Its entries are on its disk, and may be what a commit waits for. */
   @Test
   void howFarAFullPeerIsIsFoundOutAlthoughItsAnswerGotLost() {
-    TestNode leader = leader();
+    TestNode leader = settledLeader(3);
     leader.propose("a");
     leader.propose("b");
     EntryId last = leader.status().last();
@@ -300,7 +294,7 @@ class StorageFullTest {
   /** What they refuse would stand in the way of what they take, such as a change of members. */
   @Test
   void aLeaderTakesNoCommandsThatNoQuorumHasRoomFor() {
-    TestNode leader = leader();
+    TestNode leader = settledLeader(3);
     leader.receive(leader.peer(2).answersBeatFull(1, 0));
     assertThat(leader.propose("a").isAccepted()).as("the third has room").isTrue();
     leader.receive(leader.peer(3).answersBeatFull(1, 0));
@@ -318,7 +312,7 @@ class StorageFullTest {
   /** Else one command that it refused would keep every later change of members from it. */
   @Test
   void aFullPeerTakesTheFewCommandsBeforeAChangeOfMembers() {
-    TestNode leader = leader();
+    TestNode leader = settledLeader(3);
     leader.propose("a");
     leader.receive(leader.peer(3).accepts(1, 2));
     leader.receive(leader.peer(2).answersBeatFull(1, 0), leader.peer(2).accepts(1, 1));
@@ -340,7 +334,7 @@ class StorageFullTest {
   /** Else a change that is to help a full cluster could not commit. */
   @Test
   void aFullPeerIsSentWhatItWouldTake() {
-    TestNode leader = leader();
+    TestNode leader = settledLeader(3);
     leader.receive(leader.peer(2).answersBeatFull(1, 0), leader.peer(2).accepts(1, 1));
     leader.sent().clear();
     assertThat(leader.change(MembershipChange.none().remove(3)).isAccepted()).isTrue();

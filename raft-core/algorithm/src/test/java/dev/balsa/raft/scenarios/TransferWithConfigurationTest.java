@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.scenarios;
 
+import static dev.balsa.raft.testkit.TestNode.settledLeader;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.message.Message;
@@ -18,17 +19,11 @@ import org.junit.jupiter.api.Test;
 
 /** A configuration change during a leadership transfer does not cost an election timeout. */
 class TransferWithConfigurationTest {
-  private static TestNode leader() {
-    TestNode leader = TestNode.member(1, 3).start().becomeLeader();
-    leader.receive(leader.peer(2).accepts(1, 1), leader.peer(3).accepts(1, 1));
-    leader.sent().clear();
-    return leader;
-  }
 
   /** Two candidates in one term would split the vote of the two remaining voters. */
   @Test
   void removedLeaderDoesNotStartASecondCandidate() {
-    TestNode leader = leader();
+    TestNode leader = settledLeader(3);
     leader.propose("a");
     leader.transferTo(3);
     EntryId removal = leader.change(MembershipChange.none().remove(1)).first();
@@ -40,7 +35,7 @@ class TransferWithConfigurationTest {
 
   @Test
   void removedLeaderKeepsTheRequestedTargetIfNoMemberIsFurther() {
-    TestNode leader = leader();
+    TestNode leader = settledLeader(3);
     leader.propose("a");
     leader.transferTo(3);
     EntryId removal = leader.change(MembershipChange.none().remove(1)).first();
@@ -51,7 +46,7 @@ class TransferWithConfigurationTest {
 
   @Test
   void transferToAnyMemberKeepsATargetThatIsCampaigning() {
-    TestNode leader = leader();
+    TestNode leader = settledLeader(3);
     leader.transferTo(3);
     leader.receive(leader.peer(3).answersBeatFull(1, 0));
     assertThat(leader.transferTo(0)).isNull();
@@ -61,7 +56,7 @@ class TransferWithConfigurationTest {
   /** The first target campaigns with the log as it was, whichever member is the target now. */
   @Test
   void configurationStaysFrozenWhenTheTargetIsReplaced() {
-    TestNode leader = leader();
+    TestNode leader = settledLeader(3);
     leader.propose("a");
     leader.receive(leader.peer(2).accepts(1, 2));
     leader.transferTo(2);

@@ -682,4 +682,14 @@ public final class TestNode {
     lastStatus = raw.status();
     return settle();
   }
+
+  /** Member 1 as the leader of term 1. All others have acknowledged its first entry. */
+  public static TestNode settledLeader(int size) {
+    TestNode leader = member(1, size).start().becomeLeader();
+    for (long id = 2; id <= size; id++) {
+      leader.receive(leader.peer(id).accepts(1, 1));
+    }
+    leader.sent().clear();
+    return leader;
+  }
 }

@@ -3,6 +3,7 @@ package dev.balsa.raft.backup;
 
 import static dev.balsa.raft.model.GatedFeature.SHARD_INVENTORIES;
 
+import dev.balsa.raft.digest.Sha256;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
 import java.io.EOFException;
@@ -191,7 +192,7 @@ public final class BackupWriter implements Closeable {
   private void writeText(String path, String text) throws IOException {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
     writeEntry(path, bytes);
-    layout.addChecksum(path, Layout.sha256().digest(bytes));
+    layout.addChecksum(path, Sha256.newDigest().digest(bytes));
   }
 
   private void writeEntry(String path, byte[] bytes) throws IOException {
@@ -207,7 +208,7 @@ public final class BackupWriter implements Closeable {
     // The reader of another backup hashes the same bytes in the same buffer.
     BackupReader.Contents hashed =
         data instanceof BackupReader.Contents contents && contents.isWhole(size) ? contents : null;
-    MessageDigest digest = Layout.sha256();
+    MessageDigest digest = Sha256.newDigest();
     for (long left = size; left > 0; ) {
       int count = data.readNBytes(buffer, 0, (int) Math.min(buffer.length, left));
       if (count == 0) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.backup;
 
+import dev.balsa.raft.digest.Sha256;
 import dev.balsa.raft.spi.SnapshotDigest;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class FileChecksum {
   private static final int SHA256_BYTES = 32;
 
-  private final MessageDigest sha256 = Layout.sha256();
+  private final MessageDigest sha256 = Sha256.newDigest();
   private final ByteArrayOutputStream recorded = new ByteArrayOutputStream();
   private SnapshotDigest digest = new SnapshotDigest();
 

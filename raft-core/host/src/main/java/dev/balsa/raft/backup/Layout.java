@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.backup;
 
+import dev.balsa.raft.digest.Sha256;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.HexFormat;
@@ -73,14 +72,6 @@ final class Layout {
   static String printable(@Nullable String text) {
     String shown = String.valueOf(text);
     return shown.substring(0, Math.min(shown.length(), 200)).replaceAll("\\p{Cc}", "?");
-  }
-
-  static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
-    }
   }
 
   boolean isEmpty() {
@@ -178,6 +169,6 @@ final class Layout {
   }
 
   BackupInfo info() {
-    return new BackupInfo(HexFormat.of().formatHex(sha256().digest(checksums())), parts);
+    return new BackupInfo(HexFormat.of().formatHex(Sha256.newDigest().digest(checksums())), parts);
   }
 }

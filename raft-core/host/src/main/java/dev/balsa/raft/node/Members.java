@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
+import dev.balsa.raft.digest.Sha256;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
@@ -9,7 +10,6 @@ import dev.balsa.raft.spi.Transport;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -188,7 +188,7 @@ public final class Members {
    * changes between releases. Give every founding member the same text.
    */
   public long clusterId(String token) {
-    MessageDigest digest = sha256();
+    MessageDigest digest = Sha256.newDigest();
     digest.update(token.getBytes(StandardCharsets.UTF_8));
     written.forEach(
         (id, address) -> {
@@ -198,13 +198,5 @@ public final class Members {
         });
     long id = ByteBuffer.wrap(digest.digest()).getLong();
     return id == 0 ? 1 : id;
-  }
-
-  private static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
-    }
   }
 }

@@ -9,6 +9,7 @@ import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.durable.FileTally;
 import dev.balsa.raft.node.sched.MailboxPool;
 import dev.balsa.raft.node.sched.Task;
@@ -258,7 +259,8 @@ class SlowGroupTest {
             NodeListener.NONE,
             root,
             false,
-            2);
+            2,
+            HostSettings.FEATURE_LEVEL);
     GroupHealth group = new GroupHealth(context, 1);
     group.allowSlowCalls();
     List<String> calls = new ArrayList<>();

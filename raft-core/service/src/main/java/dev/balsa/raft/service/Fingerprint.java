@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.digest.Sha256;
 import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -34,7 +35,7 @@ final class Fingerprint {
   private static final int MAX_SMALL_BYTES = 4 << 10;
   private static final int HASH_BYTES = 32;
   private static final ThreadLocal<MessageDigest> SHA_256 =
-      ThreadLocal.withInitial(SessionTable::newSha256);
+      ThreadLocal.withInitial(Sha256::newDigest);
 
   private static final Deferred DEFERRED = new Deferred();
 

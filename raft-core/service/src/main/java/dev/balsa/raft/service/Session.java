@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.digest.Sha256;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.RefusedException;
@@ -329,7 +330,7 @@ public final class Session<C, R> {
 
     /** An owner whose id is the first 8 bytes of the name's SHA-256. */
     public static Owner of(String name, int sharePercent, boolean isBound) {
-      byte[] hash = SessionTable.newSha256().digest(name.getBytes(StandardCharsets.UTF_8));
+      byte[] hash = Sha256.newDigest().digest(name.getBytes(StandardCharsets.UTF_8));
       return new Owner(ByteBuffer.wrap(hash).getLong(), sharePercent, isBound);
     }
 

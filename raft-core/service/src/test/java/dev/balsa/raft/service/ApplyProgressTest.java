@@ -4,17 +4,14 @@ package dev.balsa.raft.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.diagnosis.Diagnosis;
-import dev.balsa.raft.diagnosis.HostReport;
 import dev.balsa.raft.diagnosis.Problem;
 import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.diagnosis.Readiness;
 import dev.balsa.raft.diagnosis.Step;
 import dev.balsa.raft.diagnosis.Step.Action;
 import dev.balsa.raft.node.Agent;
-import dev.balsa.raft.node.RaftNode;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -33,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ApplyProgressTest {
   private static final long SLOW = 1;
 
-  private final class Machine extends TypedStateMachine<Long, Long, Long> implements Total {
+  private final class Machine extends SumMachine implements Total {
     private final Semaphore permits = new Semaphore(0);
 
     /** The semaphore's queue cannot tell: a thread stays in it after it has taken its permit. */
@@ -51,23 +48,6 @@ class ApplyProgressTest {
       }
       return 0;
     }
-
-    Machine() {
-      super(Codec.LONG, Codec.LONG, Codec.LONG);
-    }
-
-    @Override
-    public long total() {
-      return 0;
-    }
-
-    @Override
-    protected Long state() {
-      return 0L;
-    }
-
-    @Override
-    protected void restoreState(Long state) {}
 
     @Override
     protected Long apply(Long amount, long index) {
@@ -129,16 +109,8 @@ class ApplyProgressTest {
     }
   }
 
-  private List<HostReport> reports() throws IOException {
-    List<HostReport> reports = new ArrayList<>();
-    for (RaftNode<?> node : group.nodes.values()) {
-      reports.add(HostReport.decode(HostReport.of(node).encode()));
-    }
-    return reports;
-  }
-
   private Problem problem() throws IOException {
-    List<Problem> problems = Diagnosis.of(reports(), List.of()).problems();
+    List<Problem> problems = Diagnosis.of(group.reports(), List.of()).problems();
     assertThat(problems).hasSize(1);
     return problems.get(0);
   }
@@ -179,15 +151,15 @@ class ApplyProgressTest {
     assertThat(problem().kind()).isEqualTo(ProblemKind.GROUP_BLOCKED);
     assertThat(problem().kind().severity()).isEqualTo(ProblemKind.Severity.CRITICAL);
     assertThat(problem().next().action()).isEqualTo(Action.RESTART_HOSTS);
-    assertThat(Diagnosis.toleratedFailures(reports())).isZero();
+    assertThat(Diagnosis.toleratedFailures(group.reports())).isZero();
     assertThat(blockedGroups()).isOne();
     assertThat(readiness.isReady()).isTrue();
-    assertThat(Diagnosis.of(reports().subList(0, 2), List.of(3L)).problems())
+    assertThat(Diagnosis.of(group.reports().subList(0, 2), List.of(3L)).problems())
         .as("a host that runs, but has not reported, may serve")
         .noneMatch(problem -> problem.kind() == ProblemKind.GROUP_BLOCKED);
 
     run(3, Group.IDS);
-    assertThat(Diagnosis.of(reports(), List.of()).problems()).isEmpty();
+    assertThat(Diagnosis.of(group.reports(), List.of()).problems()).isEmpty();
     assertThat(blockedGroups()).isZero();
   }
 

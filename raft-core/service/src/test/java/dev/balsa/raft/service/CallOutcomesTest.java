@@ -4,37 +4,19 @@ package dev.balsa.raft.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.diagnosis.Diagnosis;
-import dev.balsa.raft.diagnosis.HostReport;
 import dev.balsa.raft.diagnosis.Readiness;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.HostMetrics;
 import dev.balsa.raft.node.RaftNode;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** What a host counts of its local calls. */
 class CallOutcomesTest {
-  private static final class Machine extends TypedStateMachine<Long, Long, Long> implements Total {
-    Machine() {
-      super(Codec.LONG, Codec.LONG, Codec.LONG);
-    }
-
-    @Override
-    public long total() {
-      return 0;
-    }
-
-    @Override
-    protected Long state() {
-      return 0L;
-    }
-
-    @Override
-    protected void restoreState(Long state) {}
+  private static final class Machine extends SumMachine implements Total {
 
     @Override
     protected Long apply(Long amount, long index) {
@@ -63,14 +45,6 @@ class CallOutcomesTest {
               metrics.callsFailed.value()
             })
         .containsExactly(expected);
-  }
-
-  private List<HostReport> reports() throws IOException {
-    List<HostReport> reports = new ArrayList<>();
-    for (RaftNode<?> node : group.nodes.values()) {
-      reports.add(HostReport.decode(HostReport.of(node).encode()));
-    }
-    return reports;
   }
 
   private CompletableFuture<Long> brokenQuery() {
@@ -157,8 +131,8 @@ class CallOutcomesTest {
 
     assertThat(group.gauge(id, "queries_throwing")).isOne();
     assertThat(group.gauge(id, "calls_failing")).isZero();
-    assertThat(Diagnosis.of(reports(), List.of()).problems()).isEmpty();
-    assertThat(Diagnosis.notices(reports()))
+    assertThat(Diagnosis.of(group.reports(), List.of()).problems()).isEmpty();
+    assertThat(Diagnosis.notices(group.reports()))
         .singleElement()
         .asString()
         .startsWith("host " + id + ": 21 queries in a row have thrown")
@@ -167,7 +141,7 @@ class CallOutcomesTest {
 
     group.await(handle.read(Machine::total));
     assertThat(group.gauge(id, "queries_throwing")).isZero();
-    assertThat(Diagnosis.notices(reports())).isEmpty();
+    assertThat(Diagnosis.notices(group.reports())).isEmpty();
   }
 
   @Test

@@ -4,7 +4,6 @@ package dev.balsa.raft.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.diagnosis.Diagnosis;
-import dev.balsa.raft.diagnosis.HostReport;
 import dev.balsa.raft.diagnosis.Problem;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.Members;
@@ -137,16 +136,8 @@ class EarlyCheckTest {
         .sum();
   }
 
-  private List<HostReport> reports() throws IOException {
-    List<HostReport> reports = new ArrayList<>();
-    for (RaftNode<?> node : group.nodes.values()) {
-      reports.add(HostReport.decode(HostReport.of(node).encode()));
-    }
-    return reports;
-  }
-
   private List<Problem> problems() throws IOException {
-    return Diagnosis.of(reports(), List.of()).problems();
+    return Diagnosis.of(group.reports(), List.of()).problems();
   }
 
   private void assertHealthy() throws IOException {
@@ -208,7 +199,7 @@ class EarlyCheckTest {
     group.run(Duration.ofMinutes(5));
     assertThat(checks()).isEqualTo(whileBusy);
     assertHealthy();
-    assertThat(Diagnosis.notices(reports())).isEmpty();
+    assertThat(Diagnosis.notices(group.reports())).isEmpty();
   }
 
   @Test
@@ -235,7 +226,7 @@ class EarlyCheckTest {
           .isInstanceOf(RejectedException.class);
       group.run(Duration.ofMinutes(2));
       assertHealthy();
-      assertThat(Diagnosis.notices(reports()))
+      assertThat(Diagnosis.notices(group.reports()))
           .singleElement()
           .asString()
           .contains("only the sessions differ");
@@ -269,7 +260,7 @@ class EarlyCheckTest {
     rewordOnOneMemberUntilTheScheduledCheck();
     assertHealthy();
     assertThat(findings().epochMillis()).as("the schedule advances").isPositive();
-    assertThat(Diagnosis.notices(reports()))
+    assertThat(Diagnosis.notices(group.reports()))
         .singleElement()
         .asString()
         .contains("only the sessions differ on host 3");
@@ -311,14 +302,14 @@ class EarlyCheckTest {
     }
     assertThat(problems()).isEmpty();
     assertThat(leader().metrics().stateCheckWarnings.value()).isEqualTo(2);
-    assertThat(Diagnosis.notices(reports()))
+    assertThat(Diagnosis.notices(group.reports()))
         .singleElement()
         .asString()
         .contains("state() differs on host 3");
 
     machine(3).total--;
     group.await(group.nodes.get(group.follower()).checkState());
-    assertThat(Diagnosis.notices(reports())).isEmpty();
+    assertThat(Diagnosis.notices(group.reports())).isEmpty();
   }
 
   @Test

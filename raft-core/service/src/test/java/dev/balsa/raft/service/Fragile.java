@@ -31,18 +31,11 @@ final class Fragile {
     }
   }
 
-  static class InMemory extends TypedStateMachine<Long, Long, Long> implements Total {
+  static class InMemory extends SumMachine implements Total {
     private final boolean isFixed;
-    private long total;
 
     InMemory(boolean isFixed) {
-      super(Codec.LONG, Codec.LONG, Codec.LONG);
       this.isFixed = isFixed;
-    }
-
-    @Override
-    public long total() {
-      return total;
     }
 
     @Override
@@ -50,16 +43,6 @@ final class Fragile {
       total += amount;
       check(amount, isFixed);
       return total;
-    }
-
-    @Override
-    protected Long state() {
-      return total;
-    }
-
-    @Override
-    protected void restoreState(Long state) {
-      total = state;
     }
   }
 

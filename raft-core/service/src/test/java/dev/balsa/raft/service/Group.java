@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.balsa.raft.contract.MemoryLogEngine;
 import dev.balsa.raft.contract.MemoryNetwork;
 import dev.balsa.raft.contract.MemoryTransport;
+import dev.balsa.raft.diagnosis.HostReport;
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.HostMetrics;
 import dev.balsa.raft.node.Members;
@@ -22,6 +23,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
@@ -270,5 +272,14 @@ final class Group {
   void assertTotal(long total) {
     nodes.forEach(
         (id, node) -> assertThat(await(node.read(machines.get(id)::total))).isEqualTo(total));
+  }
+
+  /** Each member's report, as the admin tool receives it. */
+  List<HostReport> reports() throws IOException {
+    List<HostReport> reports = new ArrayList<>();
+    for (RaftNode<?> node : nodes.values()) {
+      reports.add(HostReport.decode(HostReport.of(node).encode()));
+    }
+    return reports;
   }
 }

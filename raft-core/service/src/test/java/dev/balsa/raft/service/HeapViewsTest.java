@@ -20,36 +20,15 @@ class HeapViewsTest {
   private final long leader = group.leader();
   private final long follower = group.follower();
 
-  private static final class Machine extends TypedStateMachine<Long, Long, Long> implements Total {
+  private static final class Machine extends SumMachine implements Total {
     int views;
     Runnable onView = () -> {};
-    private long total;
-
-    Machine() {
-      super(Codec.LONG, Codec.LONG, Codec.LONG);
-    }
-
-    @Override
-    public long total() {
-      return total;
-    }
-
-    @Override
-    protected Long apply(Long amount, long index) {
-      total += amount;
-      return total;
-    }
 
     @Override
     protected Long state() {
       views++;
       onView.run();
       return total;
-    }
-
-    @Override
-    protected void restoreState(Long state) {
-      total = state;
     }
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.management.ThreadMXBean;
+import dev.balsa.raft.digest.Sha256;
 import dev.balsa.raft.service.RejectedException.Reason;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.ByteArrayOutputStream;
@@ -296,6 +297,6 @@ class LargeCommandsTest {
     byte[] row = machine.table.rows.get(SessionRows.resultKey(session, 1));
 
     assertThat(Arrays.copyOfRange(row, 16, 32))
-        .isEqualTo(Arrays.copyOf(SessionTable.newSha256().digest(payload), 16));
+        .isEqualTo(Arrays.copyOf(Sha256.newDigest().digest(payload), 16));
   }
 }

@@ -4,14 +4,12 @@ package dev.balsa.raft.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.diagnosis.Diagnosis;
-import dev.balsa.raft.diagnosis.HostReport;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.RaftNode;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -20,11 +18,7 @@ class ReplicaNoticesTest {
   private static final Duration FAST = Duration.ofHours(8);
 
   /** Each command returns the replicated time in seconds. */
-  private static final class Clock extends TypedStateMachine<Long, Long, Long>
-      implements Timed, Total {
-    Clock() {
-      super(Codec.LONG, Codec.LONG, Codec.LONG);
-    }
+  private static final class Clock extends SumMachine implements Timed, Total {
 
     @Override
     protected Long apply(Long command, long index) {
@@ -38,33 +32,12 @@ class ReplicaNoticesTest {
 
     @Override
     public void onTime(Instant now) {}
-
-    @Override
-    public long total() {
-      return 0;
-    }
-
-    @Override
-    protected Long state() {
-      return 0L;
-    }
-
-    @Override
-    protected void restoreState(Long state) {}
   }
 
   private final Group group = new Group(null, id -> new Clock());
 
   private List<String> notices() throws IOException {
-    return Diagnosis.notices(reports());
-  }
-
-  private List<HostReport> reports() throws IOException {
-    List<HostReport> reports = new ArrayList<>();
-    for (RaftNode<?> node : group.nodes.values()) {
-      reports.add(HostReport.decode(HostReport.of(node).encode()));
-    }
-    return reports;
+    return Diagnosis.notices(group.reports());
   }
 
   private long stampAndRun(int seconds) {
@@ -126,7 +99,7 @@ class ReplicaNoticesTest {
     stampAndRun(1);
 
     assertThat(notices()).hasSize(1);
-    assertThat(Diagnosis.of(reports(), List.of()).problems())
+    assertThat(Diagnosis.of(group.reports(), List.of()).problems())
         .singleElement()
         .satisfies(problem -> assertThat(problem.detail()).isEqualTo("a learner has caught up"));
   }

@@ -22,30 +22,9 @@ class RestoreMemoryTest {
   private boolean isHeapFull;
   private final Group group = new Group(null, id -> new Machine());
 
-  private final class Machine extends TypedStateMachine<Long, Long, Long> implements Total {
+  private final class Machine extends SumMachine implements Total {
     final List<Long> restored = new ArrayList<>();
     boolean refusesZero;
-    private long total;
-
-    Machine() {
-      super(Codec.LONG, Codec.LONG, Codec.LONG);
-    }
-
-    @Override
-    public long total() {
-      return total;
-    }
-
-    @Override
-    protected Long apply(Long amount, long index) {
-      total += amount;
-      return total;
-    }
-
-    @Override
-    protected Long state() {
-      return total;
-    }
 
     @Override
     protected void restoreState(Long state) {

@@ -49,23 +49,12 @@ class SlowReplayTest {
     released.join();
   }
 
-  private final class Typed extends TypedStateMachine<Long, Long, Long> {
-    Typed() {
-      super(Codec.LONG, Codec.LONG, Codec.LONG);
-    }
+  private final class Typed extends SumMachine {
 
     @Override
     protected Long apply(Long number, long index) {
       return run(number);
     }
-
-    @Override
-    protected Long state() {
-      return 0L;
-    }
-
-    @Override
-    protected void restoreState(Long state) {}
   }
 
   private final class OnBytes implements StateMachine<Long> {

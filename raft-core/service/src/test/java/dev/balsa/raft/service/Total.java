@@ -18,34 +18,8 @@ import java.util.function.BiConsumer;
 interface Total extends StateMachine<Applied<Long>> {
   long total();
 
-  final class InMemory extends TypedStateMachine<Long, Long, Long> implements Total {
+  final class InMemory extends SumMachine implements Total {
     long skippedIndex;
-    private long total;
-
-    InMemory() {
-      super(Codec.LONG, Codec.LONG, Codec.LONG);
-    }
-
-    @Override
-    public long total() {
-      return total;
-    }
-
-    @Override
-    protected Long apply(Long amount, long index) {
-      total += amount;
-      return total;
-    }
-
-    @Override
-    protected Long state() {
-      return total;
-    }
-
-    @Override
-    protected void restoreState(Long state) {
-      total = state;
-    }
 
     @Override
     protected boolean skipsUndecodable(long index) {

@@ -143,12 +143,7 @@ public final class Handshakes {
     return frame(allocator, reply.build().toByteArray());
   }
 
-  /** The answer to one who is accepted. */
-  public static ByteBuf acceptance(ByteBufAllocator allocator, LogIdentity self, int version) {
-    return acceptance(allocator, self, version, false);
-  }
-
-  /** The same, stating whether the dialer may pace its messages. */
+  /** The answer to an accepted dialer, stating whether it may pace its messages. */
   public static ByteBuf acceptance(
       ByteBufAllocator allocator, LogIdentity self, int version, boolean pacing) {
     return frame(

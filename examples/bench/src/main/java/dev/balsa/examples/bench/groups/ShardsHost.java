@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.bench.groups;
 
+import dev.balsa.examples.bench.heap.SumMachine;
 import dev.balsa.examples.bench.measure.Questions;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.HostMetrics;
@@ -10,7 +11,6 @@ import dev.balsa.raft.node.MetricVisitor;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.service.Codec;
-import dev.balsa.raft.service.TypedStateMachine;
 import dev.balsa.raft.shard.ShardException;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.wal.Wal;
@@ -45,7 +45,7 @@ final class ShardsHost implements MetricVisitor {
   private final Path directory;
   private final Members members;
   private RaftHost host;
-  private Shards<Long, Long, Sum> shards;
+  private Shards<Long, Long, SumMachine> shards;
   private CompletableFuture<Long> moveNanos;
   private int starts;
 
@@ -83,7 +83,7 @@ final class ShardsHost implements MetricVisitor {
       case "move" -> beginMove(numbers[0], numbers[1], numbers[2]);
       case "moved" -> moveNanos.getNow(0L);
       case "write" -> write(numbers[0], numbers[1]);
-      case "sum" -> shards.read(numbers[0], Sum::state).join();
+      case "sum" -> shards.read(numbers[0], SumMachine::state).join();
       // The catalog does not count.
       case "awake" -> Math.max(0, gauge("groups") - gauge("groups_sleeping") - 1);
       default -> gauge(name);
@@ -103,7 +103,7 @@ final class ShardsHost implements MetricVisitor {
             .bootstrap(members)
             .start();
     host.metrics().visit(this);
-    shards = Shards.on(host, Codec.LONG, id -> new Sum()).start();
+    shards = Shards.on(host, Codec.LONG, id -> new SumMachine()).start();
     return starts;
   }
 
@@ -151,29 +151,4 @@ final class ShardsHost implements MetricVisitor {
 
   @Override
   public void histogram(Metric metric, HostMetrics.Histogram values) {}
-
-  /** Adds random 64-bit values, so that a lost write and a repeated one do not cancel out. */
-  private static final class Sum extends TypedStateMachine<Long, Long, Long> {
-    private long sum;
-
-    Sum() {
-      super(Codec.LONG, Codec.LONG, Codec.LONG);
-    }
-
-    @Override
-    protected Long apply(Long value, long index) {
-      sum += value;
-      return sum;
-    }
-
-    @Override
-    protected Long state() {
-      return sum;
-    }
-
-    @Override
-    protected void restoreState(Long state) {
-      sum = state;
-    }
-  }
 }

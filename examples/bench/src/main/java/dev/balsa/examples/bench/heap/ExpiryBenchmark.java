@@ -13,7 +13,6 @@ import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Session;
 import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedClient;
-import dev.balsa.raft.service.TypedStateMachine;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.wal.Wal;
 import java.io.IOException;
@@ -81,7 +80,7 @@ public final class ExpiryBenchmark {
   }
 
   private StateMachine<Applied<Long>> newMachine() {
-    return usesSqlite ? new InSqlite() : new OnHeap();
+    return usesSqlite ? new InSqlite() : new SumMachine();
   }
 
   private RaftNode<Applied<Long>> start(Path directory, StateMachine<Applied<Long>> machine)
@@ -154,30 +153,6 @@ public final class ExpiryBenchmark {
     }
     // The median of the periods would hide a single long stall.
     figures.add("worst period " + when + ", ms", keys, worst / 1e6);
-  }
-
-  private static final class OnHeap extends TypedStateMachine<Long, Long, Long> {
-    private long total;
-
-    OnHeap() {
-      super(Codec.LONG, Codec.LONG, Codec.LONG);
-    }
-
-    @Override
-    protected Long apply(Long amount, long index) {
-      total += amount;
-      return total;
-    }
-
-    @Override
-    protected Long state() {
-      return total;
-    }
-
-    @Override
-    protected void restoreState(Long state) {
-      total = state;
-    }
   }
 
   private static final class InSqlite extends JdbcMachine<Long, Long> {

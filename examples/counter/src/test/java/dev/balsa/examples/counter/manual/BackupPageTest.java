@@ -14,8 +14,8 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RaftNodeBuilder;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.SumMachine;
 import dev.balsa.raft.service.TypedClient;
-import dev.balsa.raft.service.TypedStateMachine;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.raft.wal.Wal;
@@ -37,30 +37,6 @@ class BackupPageTest {
   @TempDir Path directory;
   private Members members;
 
-  private static final class Sum extends TypedStateMachine<Long, Long, Long> {
-    private long total;
-
-    Sum() {
-      super(Codec.LONG, Codec.LONG, Codec.LONG);
-    }
-
-    @Override
-    protected Long apply(Long amount, long index) {
-      total += amount;
-      return total;
-    }
-
-    @Override
-    protected Long state() {
-      return total;
-    }
-
-    @Override
-    protected void restoreState(Long state) {
-      total = state;
-    }
-  }
-
   private WalConfig log(String name) {
     return WalConfig.of(directory.resolve(name)).withSegmentBytes(1 << 20);
   }
@@ -77,7 +53,7 @@ class BackupPageTest {
         .storage(Wal.in(log(name)))
         .transport(newAddress())
         .options(options -> options.requestTimeout(Duration.ofMinutes(2)))
-        .stateMachine(new Sum());
+        .stateMachine(new SumMachine());
   }
 
   private RaftHostBuilder host(String name) throws IOException {
@@ -109,7 +85,7 @@ class BackupPageTest {
   void allShards() throws Exception {
     Path file = directory.resolve("backup.tar");
     try (RaftHost old = host("old").bootstrap(members).start()) {
-      var shards = Shards.on(old, Codec.LONG, shard -> new Sum()).start();
+      var shards = Shards.on(old, Codec.LONG, shard -> new SumMachine()).start();
       shards.create(7, Set.of(1L)).get();
       shards.client(7).proposeOnce("first", 5L).get();
       shards.backup(BackupWriter.to(file).onProgress(p -> System.out.println(p.fraction())));
@@ -117,7 +93,7 @@ class BackupPageTest {
     RaftHostBuilder builder = host("new");
     Shards.restore(builder.bootstrap(members, "restore-1"), Backup.open(file));
     try (RaftHost restored = builder.start()) {
-      var shards = Shards.on(restored, Codec.LONG, shard -> new Sum()).start();
+      var shards = Shards.on(restored, Codec.LONG, shard -> new SumMachine()).start();
       assertThat(shards.client(7).proposeOnce("later", 1L).get().value()).isEqualTo(6);
       assertThatThrownBy(
               () -> {

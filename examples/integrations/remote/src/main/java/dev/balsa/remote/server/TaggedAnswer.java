@@ -3,8 +3,8 @@ package dev.balsa.remote.server;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.balsa.raft.digest.Sha256;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -21,20 +21,12 @@ record TaggedAnswer(byte @Nullable [] encoded, ByteString tag) {
   private static final TaggedAnswer NULL = new TaggedAnswer(null, ByteString.copyFromUtf8("null"));
 
   private static final ThreadLocal<MessageDigest> SHA_256 =
-      ThreadLocal.withInitial(TaggedAnswer::newDigest);
+      ThreadLocal.withInitial(Sha256::newDigest);
 
   static TaggedAnswer of(byte @Nullable [] encoded) {
     // With a weaker hash, a writer could hide a change from the watchers.
     return encoded == null
         ? NULL
         : new TaggedAnswer(encoded, UnsafeByteOperations.unsafeWrap(SHA_256.get().digest(encoded)));
-  }
-
-  private static MessageDigest newDigest() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JVM has SHA-256", e);
-    }
   }
 }

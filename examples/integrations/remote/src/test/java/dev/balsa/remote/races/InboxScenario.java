@@ -7,6 +7,7 @@ import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.context.WorkerAgent;
 import dev.balsa.raft.node.request.Delays;
 import dev.balsa.raft.node.request.OpenFutures;
@@ -56,7 +57,11 @@ final class InboxScenario {
               log,
               ThreadedTransport.alone(),
               NodeOptions.DEFAULTS,
-              NodeListener.NONE);
+              NodeListener.NONE,
+              null,
+              false,
+              1,
+              HostSettings.FEATURE_LEVEL);
       new InboxScenario(run, context).useAndStop(context);
     }
   }

@@ -10,11 +10,6 @@ public sealed interface Result {
   /** The store's revision to be told with the answer. */
   long revision();
 
-  /** How many bytes of values the answer to it copies. */
-  default long valueBytes() {
-    return 0;
-  }
-
   /**
    * Keys that were found.
    *
@@ -24,16 +19,7 @@ public sealed interface Result {
    * @param keysOnly whether values are to be left out
    */
   record Range(long revision, List<KeyVersion> kvs, boolean more, long count, boolean keysOnly)
-      implements Result {
-    @Override
-    public long valueBytes() {
-      long bytes = 0;
-      for (int i = 0; i < kvs.size() && !keysOnly; i++) {
-        bytes += kvs.get(i).value().length;
-      }
-      return bytes;
-    }
-  }
+      implements Result {}
 
   /**
    * A key was written.
@@ -50,12 +36,7 @@ public sealed interface Result {
   record DeleteRange(long revision, long deleted, List<KeyVersion> previous) implements Result {}
 
   /** A transaction went one way or the other. */
-  record Txn(long revision, boolean succeeded, List<Result> results) implements Result {
-    @Override
-    public long valueBytes() {
-      return results.stream().mapToLong(Result::valueBytes).sum();
-    }
-  }
+  record Txn(long revision, boolean succeeded, List<Result> results) implements Result {}
 
   /**
    * A lease was granted or renewed.

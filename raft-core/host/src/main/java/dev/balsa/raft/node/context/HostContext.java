@@ -143,36 +143,6 @@ public final class HostContext {
       LogEngine storage,
       Transport transport,
       NodeOptions options,
-      NodeListener listener) {
-    this(clock, storage, transport, options, listener, null, false, 1);
-  }
-
-  public HostContext(
-      NanoClock clock,
-      LogEngine storage,
-      Transport transport,
-      NodeOptions options,
-      NodeListener listener,
-      @Nullable Path machineRoot,
-      boolean requiresAllFounders,
-      int backgroundThreads) {
-    this(
-        clock,
-        storage,
-        transport,
-        options,
-        listener,
-        machineRoot,
-        requiresAllFounders,
-        backgroundThreads,
-        HostSettings.FEATURE_LEVEL);
-  }
-
-  public HostContext(
-      NanoClock clock,
-      LogEngine storage,
-      Transport transport,
-      NodeOptions options,
       NodeListener listener,
       @Nullable Path machineRoot,
       boolean requiresAllFounders,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.durable;
 
+import dev.balsa.raft.digest.Sha256;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -63,7 +64,7 @@ final class CheckpointHasher {
   private final List<Stamp> stamps = new ArrayList<>();
   private final List<Manifest.Item> items = new ArrayList<>();
   private final Map<Stamp, String> cache = new HashMap<>();
-  private final MessageDigest digest = FileTrees.newSha256();
+  private final MessageDigest digest = Sha256.newDigest();
   private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
   private long position;
 

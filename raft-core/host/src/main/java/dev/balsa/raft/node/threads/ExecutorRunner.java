@@ -45,10 +45,6 @@ final class ExecutorRunner implements Runner {
   private long alarmNanos;
 
   /** The executor has one thread, and outlives the agent. */
-  ExecutorRunner(Agent agent, NanoClock clock, ScheduledExecutorService executor) {
-    this(agent, clock, executor, false);
-  }
-
   ExecutorRunner(
       Agent agent, NanoClock clock, ScheduledExecutorService executor, boolean ownsExecutor) {
     this.ownsExecutor = ownsExecutor;

@@ -7,6 +7,7 @@ import dev.balsa.raft.contract.MemoryNetwork;
 import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.TestCluster;
+import dev.balsa.raft.node.TestContexts;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.WorkerAgent;
 import dev.balsa.raft.node.sched.Task;
@@ -20,7 +21,7 @@ class ApplyWorkerTest {
   private int awakenings;
 
   private static HostContext context(boolean applyOnLoop) {
-    return new HostContext(
+    return TestContexts.of(
         () -> 0,
         TestCluster.disk(1, 100),
         MemoryNetwork.turnedByHand().transport("a"),

@@ -17,6 +17,7 @@ import dev.balsa.raft.node.OutcomeTest;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.Tally;
 import dev.balsa.raft.node.TestCluster;
+import dev.balsa.raft.node.TestContexts;
 import dev.balsa.raft.node.admission.CommandAdmission;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupHealth;
@@ -37,7 +38,7 @@ import org.junit.jupiter.api.Test;
 /** What the state machine is given, and who is told. */
 class GroupApplierTest {
   private final HostContext context =
-      new HostContext(
+      TestContexts.of(
           () -> 0,
           TestCluster.disk(1, 100),
           MemoryNetwork.turnedByHand().transport("a"),

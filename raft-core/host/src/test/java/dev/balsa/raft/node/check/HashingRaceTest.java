@@ -8,6 +8,7 @@ import dev.balsa.raft.contract.Preemption;
 import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.TestCluster;
+import dev.balsa.raft.node.TestContexts;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.spi.CheckControl;
 import dev.balsa.raft.spi.StateMachine;
@@ -24,7 +25,7 @@ class HashingRaceTest {
   void aViewIsReleasedOnceAfterItsReaderAndBeforeItsMachineCloses() throws Exception {
     List<String> events = new CopyOnWriteArrayList<>();
     HostContext context =
-        new HostContext(
+        TestContexts.of(
             () -> 0,
             TestCluster.disk(1, 100),
             MemoryNetwork.turnedByHand().transport("a"),

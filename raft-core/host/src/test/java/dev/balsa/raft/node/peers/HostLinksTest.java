@@ -13,6 +13,7 @@ import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.SilentTransport;
 import dev.balsa.raft.node.TestCluster;
+import dev.balsa.raft.node.TestContexts;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.spi.Transport;
 import java.util.ArrayList;
@@ -27,7 +28,7 @@ class HostLinksTest {
 
   private final HostLinks links =
       new HostLinks(
-          new HostContext(
+          TestContexts.of(
               () -> 0,
               TestCluster.disk(1, 100),
               MemoryNetwork.turnedByHand().transport("m1"),
@@ -94,7 +95,7 @@ class HostLinksTest {
           }
         };
     HostContext context =
-        new HostContext(
+        TestContexts.of(
             () -> 0, TestCluster.disk(1, 100), small, NodeOptions.DEFAULTS, NodeListener.NONE);
     HostLinks sender = new HostLinks(context, 0);
     sender.watch(2, 7, () -> {});

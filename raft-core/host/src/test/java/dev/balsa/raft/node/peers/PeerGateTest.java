@@ -21,6 +21,7 @@ import dev.balsa.raft.node.PeerRefusalException;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.Tally;
 import dev.balsa.raft.node.TestCluster;
+import dev.balsa.raft.node.TestContexts;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.peers.BootEpochs.Start;
 import dev.balsa.raft.spi.LogIdentity;
@@ -37,7 +38,7 @@ import org.junit.jupiter.api.Test;
 class PeerGateTest {
   private final List<String> told = new ArrayList<>();
   private final HostContext context =
-      new HostContext(
+      TestContexts.of(
           () -> 0,
           TestCluster.disk(1, 100),
           new RecordingTransport(told, null),
@@ -203,7 +204,7 @@ class PeerGateTest {
   void aTwinStopsAndARunThatWasSeenItselfDoesNot() {
     LogIdentity self = new LogIdentity(TestCluster.CLUSTER, new MemberId(1, 100), 3, 77);
     HostContext marked =
-        new HostContext(
+        TestContexts.of(
             () -> 0,
             new MemoryLogEngine(self),
             new RecordingTransport(told, null),

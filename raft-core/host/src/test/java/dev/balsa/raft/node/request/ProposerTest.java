@@ -26,6 +26,7 @@ import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.OutcomeTest;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.TestCluster;
+import dev.balsa.raft.node.TestContexts;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.trace.TraceEvent;
@@ -40,7 +41,7 @@ class ProposerTest {
   private static final MemberId LEADER = new MemberId(2, 200);
 
   private final HostContext context =
-      new HostContext(
+      TestContexts.of(
           () -> 0,
           TestCluster.disk(1, 100),
           MemoryNetwork.turnedByHand().transport("a"),

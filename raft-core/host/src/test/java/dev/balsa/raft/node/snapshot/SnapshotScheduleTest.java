@@ -8,6 +8,7 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.TestCluster;
+import dev.balsa.raft.node.TestContexts;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.storage.LogWorker;
 import org.junit.jupiter.api.Test;
@@ -16,7 +17,7 @@ class SnapshotScheduleTest {
   @Test
   void aRetryThatWaitsForTheStoreOutlastsAFullDisk() {
     HostContext context =
-        new HostContext(
+        TestContexts.of(
             () -> 0,
             TestCluster.disk(1, 100),
             MemoryNetwork.turnedByHand().transport("a"),

@@ -96,7 +96,7 @@ class AgentRunnerTest {
   void norIsItMissedOnAnExecutor() throws InterruptedException {
     ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor();
     LateWork agent = new LateWork(false);
-    ExecutorRunner runner = new ExecutorRunner(agent, System::nanoTime, executor);
+    ExecutorRunner runner = new ExecutorRunner(agent, System::nanoTime, executor, false);
     runner.start();
     assertThat(agent.left.await(DEADLINE_SECONDS, TimeUnit.SECONDS)).isTrue();
     runner.stop();
@@ -140,7 +140,7 @@ class AgentRunnerTest {
   void anExecutorTurnsAnAgentWhenItsTimeHasCome() throws InterruptedException {
     ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor();
     Clockwork agent = new Clockwork();
-    ExecutorRunner runner = new ExecutorRunner(agent, System::nanoTime, executor);
+    ExecutorRunner runner = new ExecutorRunner(agent, System::nanoTime, executor, false);
     runner.start();
     assertThat(agent.left.await(DEADLINE_SECONDS, TimeUnit.SECONDS)).isTrue();
     runner.stop();

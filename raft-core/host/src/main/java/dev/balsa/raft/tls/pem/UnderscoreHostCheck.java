@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.remote;
+package dev.balsa.raft.tls.pem;
 
-import dev.balsa.raft.tls.pem.Subjects;
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -16,7 +15,7 @@ import org.jspecify.annotations.NullMarked;
  * the JVM's own check rejects them, whatever the certificate says.
  */
 @NullMarked
-final class UnderscoreHostCheck extends X509ExtendedTrustManager {
+public final class UnderscoreHostCheck extends X509ExtendedTrustManager {
   private final String host;
   private final X509TrustManager chains;
 
@@ -26,7 +25,7 @@ final class UnderscoreHostCheck extends X509ExtendedTrustManager {
   }
 
   /** The manager for connections to this host. For any other name it is {@code trust} itself. */
-  static TrustManager forHost(String host, TrustManager trust) {
+  public static TrustManager forHost(String host, TrustManager trust) {
     return host.contains("_") && trust instanceof X509TrustManager chains
         ? new UnderscoreHostCheck(host, chains)
         : trust;
