@@ -760,6 +760,15 @@
             <configuration>
               <target>
                 <delete file="${project.build.directory}/packaged.txt"/>
+                <!-- Scripts and images take these folders whole, so an upgraded jar's earlier version must go. -->
+                <pathconvert property="current.jars" refid="maven.runtime.classpath" pathsep=",">
+                  <flattenmapper/>
+                </pathconvert>
+                <delete>
+                  <fileset dir="${project.build.directory}/lib" includes="*.jar" excludes="${current.jars}" erroronmissingdir="false"/>
+                  <fileset dir="${project.build.directory}/main" includes="*.jar" excludes="*-${project.version}.jar *-tests.jar"
+                           erroronmissingdir="false"/>
+                </delete>
                 <touch file="${project.build.directory}/started" mkdirs="true" verbose="false"
                        datetime="${maven.build.timestamp}" pattern="${maven.build.timestamp.format}"/>
               </target>

@@ -490,7 +490,7 @@ balsa_exec_with_archive() {
 # file REFERENCE, or now.
 balsa_take() {
   local target="$BALSA_ROOT/$1/target" listed jar jars=()
-  # Maven never empties target/lib, so after an upgrade it also holds a library's earlier version.
+  # Only what the build lists: a library's earlier version could shadow the current one.
   listed=$(<"$target/packaged.txt")
   for jar in "$target"/lib/*.jar; do
     case $listed in *[/\\]"${jar##*/}"*) jars+=("$jar") ;; esac

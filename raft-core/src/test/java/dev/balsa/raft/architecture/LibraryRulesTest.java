@@ -31,7 +31,8 @@ class LibraryRulesTest {
   @ArchTest static final ArchRule spi = mayUseOnly(".spi..", "", ".message..", ".model..");
 
   @ArchTest
-  static final ArchRule backup = mayUseOnly(".backup..", ".spi..", ".lease..", ".model..");
+  static final ArchRule backup =
+      mayUseOnly(".backup..", ".spi..", ".lease..", ".digest..", ".model..");
 
   @ArchTest
   static final ArchRule theServiceLayerHasNoPackageCycle =

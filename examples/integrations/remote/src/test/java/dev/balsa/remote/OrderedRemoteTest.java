@@ -221,6 +221,7 @@ class OrderedRemoteTest extends RemoteFixture {
     long scale = 1;
     while (!givesUpAfterTwoCommandsHaveRun(host, scale)) {
       scale *= 4;
+      assertThat(scale).as("the factor of the timeout").isLessThanOrEqualTo(16);
     }
   }
 

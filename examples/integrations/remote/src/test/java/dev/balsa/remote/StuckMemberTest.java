@@ -97,9 +97,8 @@ class StuckMemberTest extends RemoteFixture {
   @Test
   void aBlockedMemberEndsItsWatchesAndItsClientsMove() throws Exception {
     cluster.options = it -> it.requestTimeout(Duration.ofSeconds(1));
-    cluster.clock = new PausableClock();
+    cluster.clock = new TestClock();
     cluster.start(directory, 3, false, server -> server);
-    cluster.clock.pause();
     long leader = awaitValue(() -> cluster.host(1).node.status().leader(), id -> id != 0);
     var host = cluster.host(leader % 3 + 1);
     var channel = channel(host.server);
@@ -110,6 +109,7 @@ class StuckMemberTest extends RemoteFixture {
           mayAnswer.join();
         };
     var client = client(RemoteClient.builder(host.server.address()));
+    cluster.clock.slowDown();
     var command = client.propose(5L);
     await(() -> runs.get() == 1);
     var watch =

@@ -128,7 +128,7 @@ public final class TestCluster implements AutoCloseable {
   public Consumer<NodeOptions.Builder> options = defaults -> {};
 
   /** If set, the founders of a single group read this clock. */
-  PausableClock clock;
+  TestClock clock;
 
   private Path directory;
   private boolean isSharded;
@@ -222,7 +222,7 @@ public final class TestCluster implements AutoCloseable {
             .transport(NettyTransport.builder().bind(it.peerAddress).build())
             .build();
     it.node = it.host.group(1, it.machine, founders);
-    PausableClock.runAgents(it.host);
+    TestClock.runAgents(it.host);
     it.host.start();
     it.server = settings.apply(it.builder().bind(it.address)).start();
   }

@@ -45,11 +45,11 @@ class WaitingCommandsTest extends RemoteFixture {
     return host;
   }
 
-  /** The same with its clock stopped, so that admission sees all calls arrive in one instant. */
-  private TestCluster.Host pausedHost(int maxRequests) throws Exception {
-    cluster.clock = new PausableClock();
+  /** The same with a slow clock, so that admission sees the calls arrive as one burst. */
+  private TestCluster.Host slowedHost(int maxRequests) throws Exception {
+    cluster.clock = new TestClock();
     var host = blockedHost(maxRequests);
-    cluster.clock.pause();
+    cluster.clock.slowDown();
     return host;
   }
 
@@ -67,7 +67,7 @@ class WaitingCommandsTest extends RemoteFixture {
 
   @Test
   void theCommandsOfAClosedConnectionDoNotEnterTheLog() throws Exception {
-    var host = pausedHost(1000);
+    var host = slowedHost(1000);
     var client = client(patientWith(host));
     send(client, 100);
     await(() -> metric(host.server, "requests_in_flight") == 100);
@@ -81,7 +81,7 @@ class WaitingCommandsTest extends RemoteFixture {
 
   @Test
   void aCommandWhoseDeadlinePassesInItsLineDoesNotEnterTheLog() throws Exception {
-    var host = pausedHost(1000);
+    var host = slowedHost(1000);
     var others = send(client(patientWith(host)), 10);
     await(() -> metric(host.server, "requests_in_flight") == 10);
     var stub = DataGrpc.newBlockingStub(channel(host.server));
@@ -112,7 +112,7 @@ class WaitingCommandsTest extends RemoteFixture {
 
   @Test
   void maxRequestsRefusesTheLongestLineAndSaysHowLongToWait() throws Exception {
-    var host = pausedHost(80);
+    var host = slowedHost(80);
     var channel = channel(host.server);
     var loud = DataGrpc.newFutureStub(channel);
     Throwable refusal = null;

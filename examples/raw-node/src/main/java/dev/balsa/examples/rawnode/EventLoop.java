@@ -115,7 +115,9 @@ final class EventLoop implements Transport.Listener {
   @Override
   public Transport.@Nullable RefusedHandshake onHandshake(Transport.Handshake peer) {
     long id = peer.from().id();
-    if (peer.address().isEmpty() || offer(0, () -> replica.connectIfUnknown(id, peer.address()))) {
+    if (peer.address().isEmpty()
+        || offer(0, () -> replica.connectIfUnknown(id, peer.address()))
+        || replica.addresses.containsKey(id)) {
       return null;
     }
     return Transport.RefusedHandshake.of(Transport.HandshakeRefusal.NOT_ALLOWED); // it will retry

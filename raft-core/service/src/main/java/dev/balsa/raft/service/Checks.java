@@ -3,6 +3,7 @@ package dev.balsa.raft.service;
 
 import static dev.balsa.raft.model.GatedFeature.SNAPSHOT_HASH_WITHOUT_SESSIONS;
 
+import dev.balsa.raft.digest.Sha256;
 import dev.balsa.raft.service.snapshot.BindingState;
 import dev.balsa.raft.service.snapshot.SnapshotMode;
 import dev.balsa.raft.service.snapshot.StateScope;
@@ -11,8 +12,6 @@ import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.StateMachine.Snapshot;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
@@ -208,8 +207,8 @@ final class Checks implements CheckControl, BindingState {
     }
   }
 
-  private static long hash(byte[] bytes) throws NoSuchAlgorithmException {
-    return SessionRows.longAt(MessageDigest.getInstance("SHA-256").digest(bytes), 0);
+  private static long hash(byte[] bytes) {
+    return SessionRows.longAt(Sha256.newDigest().digest(bytes), 0);
   }
 
   /** Called before the database is closed or replaced. */

@@ -105,11 +105,11 @@ public final class MemberFlags {
   InitialCluster clusterToStart(List<String> defaultUrls, Consumer<String> warn) {
     try {
       InitialCluster cluster = cluster(defaultUrls);
-      if (cluster.isAloneAtWildcard() && isNew()) {
+      if (cluster.isAloneAtWildcard()) {
         warn.accept(
             "no other member could reach the peer URL "
                 + String.join(", ", cluster.peerUrls().get(cluster.self()))
-                + "; before you add one, run 'etcdctl member update ID --peer-urls=URL' with an address of this machine");
+                + "; before you add a second member, run 'etcdctl member update ID --peer-urls=URL' with an address of this machine");
       }
       return cluster;
     } catch (ParameterException e) {

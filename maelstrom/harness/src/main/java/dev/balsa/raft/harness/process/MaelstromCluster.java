@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -40,7 +41,7 @@ public final class MaelstromCluster extends Cluster {
   private final AtomicLong deliveries = new AtomicLong();
   private final Thread carrier;
   private final MaelstromClient client;
-  private final Map<String, MaelstromClient.Call> introductions = new HashMap<>();
+  private final Map<String, MaelstromClient.Call> introductions = new LinkedHashMap<>();
   private final Map<String, SetupGate> gates = new HashMap<>();
 
   /** The requests that every new process gets after init. */
@@ -140,7 +141,8 @@ public final class MaelstromCluster extends Cluster {
       carrier.start();
     }
     long deadline = System.nanoTime() + initTimeout.toNanos();
-    for (String name : launched) {
+    while (!introductions.isEmpty()) {
+      String name = nextToAnswerInit(deadline);
       ObjectNode answer = await(name, "init", introductions.remove(name), deadline);
       if (answer != null && !answer.path("type").asText().equals("init_ok")) {
         diagnostics()
@@ -157,6 +159,21 @@ public final class MaelstromCluster extends Cluster {
         gate.admit(message -> true);
       }
     }
+  }
+
+  /**
+   * So that a slow node delays no other's setup. At the deadline, returns the first that is late.
+   */
+  private String nextToAnswerInit(long deadline) throws InterruptedException {
+    while (System.nanoTime() - deadline < 0 && !diagnostics().hasEnded()) {
+      for (Map.Entry<String, MaelstromClient.Call> init : introductions.entrySet()) {
+        if (init.getValue().isAnswered()) {
+          return init.getKey();
+        }
+      }
+      TimeUnit.MILLISECONDS.sleep(5);
+    }
+    return introductions.keySet().iterator().next();
   }
 
   @Override

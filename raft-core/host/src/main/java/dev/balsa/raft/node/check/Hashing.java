@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.check;
 
+import dev.balsa.raft.digest.Sha256;
 import dev.balsa.raft.health.UnencodableState;
 import dev.balsa.raft.node.check.Answer.Stage;
 import dev.balsa.raft.node.context.HostContext;
@@ -13,7 +14,6 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.Objects;
 import java.util.Optional;
@@ -160,8 +160,8 @@ final class Hashing extends Task {
     private long pauseAt = SLICE_BYTES;
     private long sliceBegan = context.clock.nanoTime();
 
-    Sink() throws NoSuchAlgorithmException {
-      digest = MessageDigest.getInstance("SHA-256");
+    Sink() {
+      digest = Sha256.newDigest();
     }
 
     @Override

@@ -7,27 +7,32 @@ import dev.balsa.raft.node.RaftHost;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Real time that a test can stop, so that no timeout of a host expires while it sends calls. */
-final class PausableClock implements NanoClock {
+/**
+ * Real time that a test can slow down, so that no timeout of a host expires while it sends calls.
+ */
+final class TestClock implements NanoClock {
+  /** Time does not stop altogether, because a heartbeat or an election may still be needed. */
+  private static final int SLOWDOWN = 30;
+
   private long seenNanos = System.nanoTime();
   private long nowNanos = seenNanos;
-  private boolean isPaused;
+  private boolean isSlow;
 
   @Override
   public synchronized long nanoTime() {
     long real = System.nanoTime();
-    nowNanos += isPaused ? 0 : real - seenNanos;
+    nowNanos += (real - seenNanos) / (isSlow ? SLOWDOWN : 1);
     seenNanos = real;
     return nowNanos;
   }
 
-  synchronized void pause() {
-    isPaused = true;
+  synchronized void slowDown() {
+    isSlow = true;
   }
 
   synchronized void resume() {
     seenNanos = System.nanoTime();
-    isPaused = false;
+    isSlow = false;
   }
 
   /** Runs each agent on a thread until the host ends. HostThreads would sleep by the real clock. */
