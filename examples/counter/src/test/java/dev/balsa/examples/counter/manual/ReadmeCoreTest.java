@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.examples.counter.manual;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.MemoryLog;
+import dev.balsa.raft.RawNode;
+import dev.balsa.raft.message.Message;
+import dev.balsa.raft.model.Entry;
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.RaftConfig;
+import dev.balsa.raft.model.Ready;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** The README's loop around the core. */
+class ReadmeCoreTest {
+  static void onTick(RawNode raft, MemoryLog log, List<Message> inbox, List<Message> outbox) {
+    raft.tick();
+    inbox.forEach(raft::step);
+    while (raft.hasReady()) {
+      Ready ready = raft.ready();
+      outbox.addAll(ready.messages()); // these need not wait for the disk
+      log.write(ready.persist()); // a real log syncs here
+      outbox.addAll(ready.messagesAfterPersist()); // votes and acknowledgements
+      raft.onPersisted(ready.number());
+      for (Entry entry : ready.committed()) {
+        System.out.println(entry); // your state machine applies it here
+        raft.onApplied(entry.index());
+      }
+    }
+  }
+
+  @Test
+  void twoMembersElectALeaderAndApplyItsEntries() {
+    Membership members = Membership.bootstrap(List.of(Member.of(1, "a"), Member.of(2, "b")));
+    MemoryLog firstLog = new MemoryLog(members);
+    MemoryLog secondLog = new MemoryLog(members);
+    RawNode first = start(1, firstLog);
+    RawNode second = start(2, secondLog);
+    List<Message> toFirst = new ArrayList<>();
+    for (int tick = 0; tick < 100; tick++) {
+      List<Message> toSecond = new ArrayList<>();
+      onTick(first, firstLog, toFirst, toSecond);
+      toFirst.clear();
+      onTick(second, secondLog, toSecond, toFirst);
+    }
+
+    assertThat(first.status().leader()).isPositive().isEqualTo(second.status().leader());
+    assertThat(first.status().appliedIndex())
+        .isPositive()
+        .isEqualTo(second.status().appliedIndex());
+  }
+
+  private static RawNode start(long id, MemoryLog log) {
+    return new RawNode(RaftConfig.builder(new MemberId(id, 100 + id)).build(), log.recover(), 0);
+  }
+}
