@@ -7,20 +7,27 @@ import dev.balsa.raft.MemoryLog;
 import dev.balsa.raft.RawNode;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Entry;
+import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.RaftConfig;
 import dev.balsa.raft.model.Ready;
-import java.util.ArrayList;
+import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Queue;
 import org.junit.jupiter.api.Test;
 
 /** The README's loop around the core. */
 class ReadmeCoreTest {
-  static void onTick(RawNode raft, MemoryLog log, List<Message> inbox, List<Message> outbox) {
-    raft.tick();
-    inbox.forEach(raft::step);
+  static void iterate(
+      RawNode raft, MemoryLog log, boolean isTickDue, Queue<Message> inbox, Queue<Message> outbox) {
+    if (isTickDue) {
+      raft.tick();
+    }
+    while (!inbox.isEmpty()) {
+      raft.step(inbox.remove());
+    }
     while (raft.hasReady()) {
       Ready ready = raft.ready();
       outbox.addAll(ready.messages()); // these need not wait for the disk
@@ -28,7 +35,9 @@ class ReadmeCoreTest {
       outbox.addAll(ready.messagesAfterPersist()); // votes and acknowledgements
       raft.onPersisted(ready.number());
       for (Entry entry : ready.committed()) {
-        System.out.println(entry); // your state machine applies it here
+        if (entry.type() == EntryType.NORMAL) {
+          System.out.println(entry); // your state machine applies it here
+        }
         raft.onApplied(entry.index());
       }
     }
@@ -41,12 +50,11 @@ class ReadmeCoreTest {
     MemoryLog secondLog = new MemoryLog(members);
     RawNode first = start(1, firstLog);
     RawNode second = start(2, secondLog);
-    List<Message> toFirst = new ArrayList<>();
+    Queue<Message> toFirst = new ArrayDeque<>();
     for (int tick = 0; tick < 100; tick++) {
-      List<Message> toSecond = new ArrayList<>();
-      onTick(first, firstLog, toFirst, toSecond);
-      toFirst.clear();
-      onTick(second, secondLog, toSecond, toFirst);
+      Queue<Message> toSecond = new ArrayDeque<>();
+      iterate(first, firstLog, /* isTickDue= */ true, toFirst, toSecond);
+      iterate(second, secondLog, /* isTickDue= */ true, toSecond, toFirst);
     }
 
     assertThat(first.status().leader()).isPositive().isEqualTo(second.status().leader());
