@@ -257,6 +257,10 @@ final class DataDirectory {
                 + " --peer-urls="
                 + String.join(",", config.cluster().peerUrls().get(config.name())));
       }
+      if (config.cluster().otherAddresses().isEmpty()) {
+        throw new StartException(
+            "cannot join: this member has no data, and --initial-cluster names no other member; list them, check --data-dir, or use --initial-cluster-state=new");
+      }
       if (attempt == ATTEMPTS) {
         throw new StartException(
             "cannot join: of the "

@@ -176,6 +176,10 @@ public final class OptionFlags {
             GoDuration.upToAYear("--grpc-keepalive-min-time", keepAliveMinTime),
             GoDuration.upToAYear("--grpc-keepalive-interval", keepAliveInterval),
             GoDuration.upToAYear("--grpc-keepalive-timeout", keepAliveTimeout));
+    if (!keepAlive.interval().isZero() && keepAlive.interval().toSeconds() < 10) {
+      warn.accept(
+          "--grpc-keepalive-interval " + keepAliveInterval + " is raised to gRPC's minimum, 10s");
+    }
     List<String> items = new ArrayList<>(gates);
     addGate(items, FeatureGate.INITIAL_CORRUPT_CHECK, initialCorruptCheck);
     addGate(items, FeatureGate.COMPACT_HASH_CHECK, compactHashCheck);

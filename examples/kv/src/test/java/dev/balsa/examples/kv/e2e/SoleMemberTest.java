@@ -69,4 +69,15 @@ class SoleMemberTest {
       assertThat(Shell.etcdctl(second.endpoint(), "get", "sky").succeeds().text()).endsWith("blue");
     }
   }
+
+  @Test
+  void joiningWithoutOtherMembersNamesTheRemedy() {
+    try (Cluster cluster = Cluster.of("join-alone", 1)) {
+      MemberProcess member = cluster.member(1);
+      cluster.join(member);
+
+      assertThat(member.awaitEnd()).isOne();
+      assertThat(member.log()).contains("--initial-cluster names no other member");
+    }
+  }
 }

@@ -362,4 +362,13 @@ class SettingSourcesTest {
     assertThat(old).hasContent("ab");
     assertThat(fresh).hasContent("b");
   }
+
+  @Test
+  void aKeepAliveIntervalThatGrpcRaisesIsReported() {
+    parse("--grpc-keepalive-interval=3s");
+    assertThat(warnings)
+        .containsExactly("--grpc-keepalive-interval 3s is raised to gRPC's minimum, 10s");
+    parse("--grpc-keepalive-interval=10s");
+    assertThat(warnings).isEmpty();
+  }
 }
