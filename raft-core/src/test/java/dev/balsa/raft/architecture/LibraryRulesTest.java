@@ -19,6 +19,7 @@ import dev.balsa.raft.quorum.Quorum;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
+import javax.net.ssl.TrustManager;
 
 /** The rules for the whole jar. The algorithm's own are in its {@code ArchitectureTest}. */
 @AnalyzeClasses(
@@ -107,7 +108,15 @@ class LibraryRulesTest {
 
   @ArchTest
   static final ArchRule noPublicMethodIsAGetter =
-      noMethods().that().arePublic().should().haveNameMatching("get[A-Z].*");
+      noMethods()
+          .that()
+          .arePublic()
+          // The JDK names the methods of a trust manager.
+          .and()
+          .areDeclaredInClassesThat()
+          .areNotAssignableTo(TrustManager.class)
+          .should()
+          .haveNameMatching("get[A-Z].*");
 
   /** The packages are named by what follows the root package. */
   private static ArchRule mayUseOnly(String from, String... others) {

@@ -2,7 +2,6 @@
 package dev.balsa.remote;
 
 import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
-import static dev.balsa.raft.waiting.Waits.await;
 import static dev.balsa.raft.waiting.Waits.awaitNonNull;
 
 import dev.balsa.raft.netty.NettyTransport;
@@ -236,7 +235,8 @@ public final class TestCluster implements AutoCloseable {
     hosts.stream().filter(it -> it.host != null).forEach(it -> it.host.shutdown());
     if (clock != null) {
       clock.resume();
-      await(() -> hosts.stream().allMatch(it -> it.host == null || it.host.terminated().isDone()));
+      // Closing a host does not wait for threads that are not its own.
+      hosts.stream().filter(it -> it.host != null).forEach(it -> it.host.terminated().join());
     }
     hosts.forEach(Host::stop);
   }

@@ -27,6 +27,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -497,7 +498,37 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
 
   /** The catalog as this host has it, for a diagnosis. Needs no quorum, and does not block. */
   public LocalView localView() {
-    return LocalViews.of(cluster);
+    // On the caller's thread, because a blocked state machine can hold up the dispatcher.
+    Catalog catalog = cluster.catalog();
+    Set<Long> ids = new TreeSet<>(catalog.shards.keySet());
+    ids.addAll(catalog.inventories.keySet());
+    List<LocalView.Row> rows = new ArrayList<>();
+    for (long id : ids) {
+      try {
+        rows.add(rowOf(id));
+      } catch (ShardException e) {
+        // A snapshot is replacing the catalog.
+      }
+    }
+    return new LocalView(
+        cluster.host(), rows, List.copyOf(catalog.draining), catalog.sizes.byGroup());
+  }
+
+  private LocalView.Row rowOf(long id) {
+    Catalog catalog = cluster.catalog();
+    Inventory inventory = catalog.inventory(id);
+    ShardInfo info = catalog.shards.containsKey(id) ? cluster.describe(id) : null;
+    boolean hasNoJudge =
+        info == null || !cluster.hasQuorum(id, info.replicas()) || cluster.isLost(id);
+    return new LocalView.Row(
+        id,
+        info,
+        inventory.configuration().founding(),
+        catalog.refusals.holds(id) ? cluster.node().applicationVersion() : 0,
+        cluster.unexpected(id).stream()
+            .filter(copy -> inventory.isKeptOn(copy.host()) || hasNoJudge)
+            .filter(copy -> copy.last().index() > 0)
+            .toList());
   }
 
   /** One shard, also a deleted one, by a linearizable read. */

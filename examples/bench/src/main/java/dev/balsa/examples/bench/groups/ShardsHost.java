@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.bench.groups;
 
-import dev.balsa.examples.bench.heap.SumMachine;
 import dev.balsa.examples.bench.measure.Questions;
+import dev.balsa.examples.bench.measure.SumMachine;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.HostMetrics;
 import dev.balsa.raft.node.Members;

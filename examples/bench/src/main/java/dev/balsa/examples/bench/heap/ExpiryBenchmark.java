@@ -2,6 +2,7 @@
 package dev.balsa.examples.bench.heap;
 
 import dev.balsa.examples.bench.measure.Figures;
+import dev.balsa.examples.bench.measure.SumMachine;
 import dev.balsa.examples.kv.trial.Ports;
 import dev.balsa.jdbc.JdbcMachine;
 import dev.balsa.jdbc.SqlDatabase;

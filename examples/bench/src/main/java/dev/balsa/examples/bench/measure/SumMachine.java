@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.examples.bench.heap;
+package dev.balsa.examples.bench.measure;
 
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedStateMachine;
