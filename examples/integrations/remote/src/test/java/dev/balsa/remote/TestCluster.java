@@ -4,6 +4,7 @@ package dev.balsa.remote;
 import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
 import static dev.balsa.raft.waiting.Waits.awaitNonNull;
 
+import com.google.common.util.concurrent.Futures;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeOptions;
@@ -236,7 +237,9 @@ public final class TestCluster implements AutoCloseable {
     if (clock != null) {
       clock.resume();
       // Closing a host does not wait for threads that are not its own.
-      hosts.stream().filter(it -> it.host != null).forEach(it -> it.host.terminated().join());
+      hosts.stream()
+          .filter(it -> it.host != null)
+          .forEach(it -> Futures.getUnchecked(it.host.terminated()));
     }
     hosts.forEach(Host::stop);
   }
