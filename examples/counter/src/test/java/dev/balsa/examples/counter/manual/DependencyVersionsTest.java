@@ -18,7 +18,7 @@ class DependencyVersionsTest {
   @Test
   void theDriversHaveTheVersionsOfThePoms() throws IOException {
     assertThat(versionsOn(DATABASES, "org.xerial:sqlite-jdbc"))
-        .containsOnly(firstElement(JDBC_POM, "sqlite.version"));
+        .containsOnly(firstElement("pom.xml", "sqlite.version"));
     assertThat(versionsOn(DATABASES, "com.h2database:h2"))
         .containsOnly(firstElement(JDBC_POM, "h2.version"));
     assertThat(versionsOn(DATABASES, "org.rocksdb:rocksdbjni"))
