@@ -62,10 +62,20 @@ record Configuration(Founding founding, EntryId id, List<Long> members) {
   /** Whether this is still the sole voter that a copy or restore began with, and another serves. */
   boolean wasAbandonedFor(Configuration serving) {
     return Founding.generationOf(founding.index()) > 0
-        && id.index() == founding.index()
         && members.size() == 1
-        && serving.supersedes(this)
+        // Not supersedes(): a founding names only two of the attempts before it.
+        && serving.founding.id() == founding.id()
+        && Founding.generationOf(serving.founding.index()) > Founding.generationOf(founding.index())
         && !serving.isAnnounced();
+  }
+
+  /** Whether this abandoned attempt is a copy that provably never served, so it may be deleted. */
+  boolean isUnusedCopyBefore(Configuration serving) {
+    // The catalog lets a copy supersede only one that has never served.
+    return founding.isCopy()
+        && serving.founding.isCopy()
+        && id.index() == founding.index()
+        && serving.supersedes(this);
   }
 
   boolean isNewerThan(Configuration other) {

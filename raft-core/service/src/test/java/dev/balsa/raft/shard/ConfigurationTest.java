@@ -3,6 +3,7 @@ package dev.balsa.raft.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Membership;
 import java.util.List;
@@ -54,5 +55,28 @@ class ConfigurationTest {
     Membership now = Cluster.sharedMembers(List.of(voters)).membership();
     return Configuration.of(before.withFounding(recorded))
         .wasForcedInto(now.withFounding(stored), 2);
+  }
+
+  @Test
+  void everyEarlierAttemptIsAbandonedButOnlyANamedAndUnusedCopyMayBeDeleted() {
+    Founding first = RECOVERED.asCopy();
+    Founding second = first.successor(100, 2).asCopy();
+    Founding fourth = second.successor(100, 3).asCopy().successor(100, 4).asCopy();
+    Configuration serving = soleVoter(fourth, 5);
+    Configuration unused = soleVoter(second, 0);
+    Configuration unnamed = soleVoter(first, 0);
+    Configuration hasLed = soleVoter(second, 2);
+
+    assertThat(List.of(unused, unnamed, hasLed))
+        .allMatch(own -> own.wasAbandonedFor(serving))
+        .noneMatch(own -> own.wasAbandonedFor(Configuration.announced(fourth)))
+        .filteredOn(own -> own.isUnusedCopyBefore(serving))
+        .containsExactly(unused);
+    assertThat(soleVoter(fourth, 0).wasAbandonedFor(serving)).isFalse();
+  }
+
+  private static Configuration soleVoter(Founding founding, int laterEntries) {
+    return new Configuration(
+        founding, new EntryId(1, founding.index() + laterEntries), List.of(1L));
   }
 }
