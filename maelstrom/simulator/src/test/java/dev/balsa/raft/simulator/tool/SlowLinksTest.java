@@ -25,4 +25,12 @@ class SlowLinksTest {
     }
     assertThat(faults).contains("hung-leader", "silent-sender", "slow-catch-up", "overload");
   }
+
+  @Test
+  void aBacklogThatKeepsTheLinkFullForLongIsNoViolation() {
+    Profile profile = Profile.named("slow-links");
+    Subject subject = new Subject(profile, 4077010995011L, Duration.ofSeconds(40), null);
+
+    assertThat(subject.run(profile.faults(), null).violation()).isNull();
+  }
 }
