@@ -10,6 +10,11 @@ public sealed interface Result {
   /** The store's revision to be told with the answer. */
   long revision();
 
+  /** How many bytes of values the answer to it copies. */
+  default long valueBytes() {
+    return 0;
+  }
+
   /**
    * Keys that were found.
    *
@@ -19,7 +24,16 @@ public sealed interface Result {
    * @param keysOnly whether values are to be left out
    */
   record Range(long revision, List<KeyVersion> kvs, boolean more, long count, boolean keysOnly)
-      implements Result {}
+      implements Result {
+    @Override
+    public long valueBytes() {
+      long bytes = 0;
+      for (int i = 0; i < kvs.size() && !keysOnly; i++) {
+        bytes += kvs.get(i).value().length;
+      }
+      return bytes;
+    }
+  }
 
   /**
    * A key was written.
@@ -36,7 +50,12 @@ public sealed interface Result {
   record DeleteRange(long revision, long deleted, List<KeyVersion> previous) implements Result {}
 
   /** A transaction went one way or the other. */
-  record Txn(long revision, boolean succeeded, List<Result> results) implements Result {}
+  record Txn(long revision, boolean succeeded, List<Result> results) implements Result {
+    @Override
+    public long valueBytes() {
+      return results.stream().mapToLong(Result::valueBytes).sum();
+    }
+  }
 
   /**
    * A lease was granted or renewed.

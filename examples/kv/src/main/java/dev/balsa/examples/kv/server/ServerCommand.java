@@ -19,6 +19,7 @@ import java.util.concurrent.Callable;
 import java.util.function.Function;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.IDefaultValueProvider;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -223,6 +224,11 @@ public final class ServerCommand implements Callable<MemberConfig> {
   /** A parser for this command; flags that are not given are looked up in {@code environment}. */
   public static CommandLine parser(Function<String, String> environment) {
     return new MemberParser(new ServerCommand(), environment);
+  }
+
+  /** Looks flags that are not given up in this environment. */
+  public static IDefaultValueProvider environment(Function<String, String> environment) {
+    return LiteralParser.defaults(environment);
   }
 
   /** Where to log. */

@@ -23,6 +23,7 @@ import io.grpc.Status;
 import io.grpc.health.v1.HealthGrpc;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 
 /** What is refused before any service hears of it, in the words that stock clients know. */
 public final class Door implements ServerInterceptor {
@@ -62,6 +63,22 @@ public final class Door implements ServerInterceptor {
   private final Callers callers;
   private final Requests requests;
   private final int maxMessageBytes;
+
+  /** For released programs. A learner serves as a follower does, so {@code isLearner} is unused. */
+  public Door(
+      LeaderWatch leaderWatch, BooleanSupplier isLearner, Callers callers, Requests requests) {
+    this(leaderWatch, callers, requests, MAX_MESSAGE_BYTES);
+  }
+
+  /** The same with another limit for the size of a message. */
+  public Door(
+      LeaderWatch leaderWatch,
+      BooleanSupplier isLearner,
+      Callers callers,
+      Requests requests,
+      int maxMessageBytes) {
+    this(leaderWatch, callers, requests, maxMessageBytes);
+  }
 
   /** Checks the calls of one member. */
   public Door(LeaderWatch leaderWatch, Callers callers, Requests requests, int maxMessageBytes) {

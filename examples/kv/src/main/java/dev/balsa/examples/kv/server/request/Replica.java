@@ -41,4 +41,9 @@ public interface Replica {
   default boolean followsLeader() {
     return status().leader() != 0;
   }
+
+  /** This node, whose store may be served at once. */
+  static Replica of(RaftNode<Result> node) {
+    return new GuardedReplica(node, false);
+  }
 }
