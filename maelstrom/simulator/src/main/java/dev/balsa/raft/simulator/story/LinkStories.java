@@ -11,10 +11,13 @@ import org.jspecify.annotations.NullMarked;
 /** Slow links and slow members, with the bounds that a group should keep under them. */
 @NullMarked
 public final class LinkStories extends Story {
-  /** With the smallest appends, the slowest link carries about 600 entries in {@code SOMEDAY}. */
-  private static final int CATCH_UP_ENTRIES = 500;
-
   private static final long STEP_NANOS = 20_000_000;
+
+  /**
+   * The least time for a catch-up, because short election timeouts make no link faster. The slowest
+   * link needs 16 s for 1,000 entries of 200 bytes. The scenario ends after 30 s.
+   */
+  private static final long CATCH_UP_NANOS = 20_000_000_000L;
 
   /** The leader's apply hangs. It serves nobody, so another member should lead. */
   public boolean hungLeader() {
@@ -92,25 +95,17 @@ public final class LinkStories extends Story {
       }
     }
     long term = leader.view().term();
-    awaitCommit(
-        follower,
-        leader.view().commit(),
+    long goal = leader.view().commit();
+    requireWithin(
+        Math.max(SOMEDAY, Math.toIntExact(CATCH_UP_NANOS / world.timeouts(1))),
+        () -> follower.view().commit() >= goal,
+        "m" + follower.id() + " has not caught up over a slow link",
         () ->
             require(
                 leader.view().term() == term,
                 "catching up over a slow link cost "
                     + (leader.view().term() - term)
                     + " elections"));
-  }
-
-  /** Requires a rate and not a total time, because the backlog's size depends on the seed. */
-  private void awaitCommit(SimulatedMember<?> follower, long goal, Runnable then) {
-    long next = Math.min(goal, follower.view().commit() + CATCH_UP_ENTRIES);
-    requireWithin(
-        SOMEDAY,
-        () -> follower.view().commit() >= next,
-        "m" + follower.id() + " has not caught up over a slow link",
-        next == goal ? then : () -> awaitCommit(follower, goal, then));
   }
 
   /** More commands arrive than the leader's links carry. The excess should be refused. */
