@@ -138,6 +138,12 @@ my %handlers = (
     $me = $_[0]{node_id};
     @peers = grep { $_ ne $me } @{$_[0]{node_ids}};
     print STDERR "$me is up\n";
+    # A test leaves one of these files for the next start.
+    sleep 4 if unlink 'starts-slowly';
+    if (unlink 'needs-a-peer') {
+      send_to($peers[0], {type => 'push', added => {}});
+      push @deferred, receive();
+    }
     print STDERR "\e[31mred\e[0m \e[2J\xc2\x9b\n" if is('escapes');
     exit 4 if is('no-start');
     return $_[1] =~ /^c\d+$/ && !is('mute') ? {} : undef;

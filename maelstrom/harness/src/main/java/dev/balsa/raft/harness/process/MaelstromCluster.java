@@ -30,7 +30,7 @@ public final class MaelstromCluster extends Cluster {
   /** The history keeps every reply, and checking it takes many times their size in heap. */
   private static final long MAX_REPLY_BYTES = Runtime.getRuntime().maxMemory() / 24;
 
-  /** How long a restarted node's peers wait for its setup. It may need them to answer init. */
+  /** How long a restarted node's peers wait for its setup, once it has sent a message. */
   private static final long MAX_PEER_DELAY_MILLIS = 3_000;
 
   private final List<String> command;
@@ -80,7 +80,7 @@ public final class MaelstromCluster extends Cluster {
     process.onUnexpectedExit(text -> diagnostics().problem(name, process.verdictOfExit(), text));
     ObjectNode init = Json.body("init").put("node_id", name);
     names().forEach(init.putArray("node_ids")::add);
-    Consumer<Envelope> input = behindGate(name, message -> deliver(name, process, message));
+    Consumer<Envelope> input = behindGate(name, output, message -> deliver(name, process, message));
     AtomicBoolean hasInit = new AtomicBoolean();
     network.connect(
         name,
@@ -95,18 +95,23 @@ public final class MaelstromCluster extends Cluster {
     return process;
   }
 
-  private Consumer<Envelope> behindGate(String name, Consumer<Envelope> input) {
+  private Consumer<Envelope> behindGate(String name, NodeOutput output, Consumer<Envelope> input) {
     if (setup.isEmpty()) {
       return input;
     }
     SetupGate gate =
         new SetupGate(
             input, message -> message.source().equals("c0") || message.body().has("in_reply_to"));
-    long delayMillis = Math.min(MAX_PEER_DELAY_MILLIS, initTimeout.toMillis() / 2);
-    CompletableFuture.delayedExecutor(delayMillis, TimeUnit.MILLISECONDS)
-        .execute(() -> gate.admit(message -> network.isServer(message.source())));
+    // A node may need its peers to answer init. A silent one is more likely still starting.
+    Runnable admitPeers = () -> gate.admit(message -> network.isServer(message.source()));
+    output.onFirstMessage(() -> runAfter(MAX_PEER_DELAY_MILLIS, admitPeers));
+    runAfter(initTimeout.toMillis() / 2, admitPeers);
     gates.put(name, gate);
     return gate;
+  }
+
+  private static void runAfter(long millis, Runnable action) {
+    CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS).execute(action);
   }
 
   private void deliver(String name, TalkingProcess process, Envelope message) {

@@ -12,6 +12,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.NullMarked;
@@ -32,6 +33,7 @@ final class NodeOutput {
   private final Diagnostics diagnostics;
   private final IntConsumer onReplyBytes;
   private final ByteArrayOutputStream line = new ByteArrayOutputStream();
+  private final CompletableFuture<Boolean> firstMessage = new CompletableFuture<>();
   private volatile boolean isClosing;
   private volatile boolean isBroken;
   private volatile boolean hasReplied;
@@ -83,6 +85,7 @@ final class NodeOutput {
       return;
     }
     if (!isClosing) {
+      firstMessage.complete(true);
       route(message);
     } else if (lateReply == null
         && !network.isServer(message.destination())
@@ -140,6 +143,11 @@ final class NodeOutput {
     byte[] bytes = line.toByteArray();
     return Json.excerpt(
         new String(bytes, 0, Math.min(bytes.length, MAX_QUOTED_BYTES), StandardCharsets.UTF_8));
+  }
+
+  /** Runs the action once the process has sent a message. It must not block. */
+  void onFirstMessage(Runnable action) {
+    var unused = firstMessage.thenRun(action);
   }
 
   /** Whether the process has replied to any client. */

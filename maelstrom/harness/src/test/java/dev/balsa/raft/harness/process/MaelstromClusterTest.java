@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.harness.process;
 
+import static dev.balsa.raft.waiting.Waits.await;
 import static dev.balsa.raft.waiting.Waits.awaitAsserted;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,15 +10,19 @@ import dev.balsa.raft.harness.json.Json;
 import dev.balsa.raft.harness.network.Envelope;
 import dev.balsa.raft.harness.network.Latency;
 import dev.balsa.raft.harness.network.MessageNetwork;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Tag("slow")
 class MaelstromClusterTest {
@@ -53,46 +58,85 @@ class MaelstromClusterTest {
 
   @Test
   void aRestartedNodeGetsItsTopologyBeforeAnyBroadcast(@TempDir Path directory) throws Exception {
-    String node = Path.of("src/test/resources/control-node.pl").toAbsolutePath().toString();
-    List<String> names = List.of("n0", "n1");
-    MessageNetwork network =
-        new MessageNetwork(
-            Set.copyOf(names),
-            new Latency(0, Latency.Distribution.CONSTANT),
-            new SplittableRandom(1));
-    Cluster cluster =
-        new MaelstromCluster(
-            List.of(node, "broadcast", "one-hop"),
-            names,
-            directory,
-            network,
-            Duration.ofMinutes(1));
-    ObjectNode topology = Json.body("topology");
-    ObjectNode neighbors = topology.putObject("topology");
-    neighbors.putArray("n0").add("n1");
-    neighbors.putArray("n1").add("n0");
+    MessageNetwork network = twoNodes();
+    Cluster cluster = broadcastCluster(directory, network);
     try {
-      cluster.start();
-      cluster.askAll(topology);
-      cluster.kill("n0");
+      startAndKillFirst(cluster);
       network.connect("c1", reply -> {});
       // This request arrives between init and topology.
-      ObjectNode broadcast = Json.body("broadcast").put("msg_id", 1).put("message", 7);
       network.onSend(
           line -> {
             if (line.contains("\"topology\"")) {
-              network.send(new Envelope("c1", "n0", broadcast));
+              network.send(new Envelope("c1", "n0", broadcast()));
             }
           });
       cluster.restart(List.of("n0"));
 
-      awaitAsserted(
-          () ->
-              assertThat(cluster.ask("n1", Json.body("read"), 1, TimeUnit.MINUTES).get("messages"))
-                  .hasToString("[7]"));
-      assertThat(cluster.diagnostics().problems()).isEmpty();
+      awaitBroadcast(cluster, "n1");
     } finally {
       cluster.stop();
     }
+  }
+
+  /** The slow node must forward the value, and the other one waits for it in init. */
+  @ParameterizedTest
+  @CsvSource({"starts-slowly, n1", "needs-a-peer, n0"})
+  void aPeersRequestDuringInitIsNotLost(String trait, String reader, @TempDir Path directory)
+      throws Exception {
+    MessageNetwork network = twoNodes();
+    Cluster cluster = broadcastCluster(directory, network);
+    try {
+      startAndKillFirst(cluster);
+      Path removedInInit = Files.createFile(directory.resolve("nodes/n0").resolve(trait));
+      CompletableFuture<Void> peer =
+          CompletableFuture.runAsync(
+              () -> {
+                await(() -> Files.notExists(removedInInit));
+                network.send(new Envelope("n1", "n0", broadcast()));
+              });
+      cluster.restart(List.of("n0"));
+      peer.join();
+
+      awaitBroadcast(cluster, reader);
+    } finally {
+      cluster.stop();
+    }
+  }
+
+  private static MessageNetwork twoNodes() {
+    return new MessageNetwork(
+        Set.of("n0", "n1"), new Latency(0, Latency.Distribution.CONSTANT), new SplittableRandom(1));
+  }
+
+  private static Cluster broadcastCluster(Path directory, MessageNetwork network) {
+    String node = Path.of("src/test/resources/control-node.pl").toAbsolutePath().toString();
+    return new MaelstromCluster(
+        List.of(node, "broadcast", "one-hop"),
+        List.of("n0", "n1"),
+        directory,
+        network,
+        Duration.ofMinutes(1));
+  }
+
+  private static void startAndKillFirst(Cluster cluster) throws Exception {
+    ObjectNode topology = Json.body("topology");
+    ObjectNode neighbors = topology.putObject("topology");
+    neighbors.putArray("n0").add("n1");
+    neighbors.putArray("n1").add("n0");
+    cluster.start();
+    cluster.askAll(topology);
+    cluster.kill("n0");
+  }
+
+  private static ObjectNode broadcast() {
+    return Json.body("broadcast").put("msg_id", 1).put("message", 7);
+  }
+
+  private static void awaitBroadcast(Cluster cluster, String node) {
+    awaitAsserted(
+        () ->
+            assertThat(cluster.ask(node, Json.body("read"), 1, TimeUnit.MINUTES).get("messages"))
+                .hasToString("[7]"));
+    assertThat(cluster.diagnostics().problems()).isEmpty();
   }
 }
