@@ -62,7 +62,7 @@ public record InitialCluster(String self, SortedMap<String, List<String>> peerUr
   boolean isAloneAtWildcard() {
     return peerUrls.size() == 1
         && !hasNoFixedPort()
-        && peerUrls.get(self).stream().anyMatch(url -> Url.parse(url).isWildcard());
+        && peerUrls.get(self).stream().anyMatch(PeerUrls::isWildcard);
   }
 
   private boolean hasNoFixedPort() {
@@ -80,7 +80,7 @@ public record InitialCluster(String self, SortedMap<String, List<String>> peerUr
     }
     for (Map.Entry<String, List<String>> member : peerUrls.entrySet()) {
       for (String url : member.getValue()) {
-        if (Url.parse(url).isWildcard() && isAloneAtWildcard()) {
+        if (PeerUrls.isWildcard(url) && isAloneAtWildcard()) {
           continue;
         }
         String problem = PeerUrls.problemOf(url);

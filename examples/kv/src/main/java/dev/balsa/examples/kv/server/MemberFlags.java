@@ -109,7 +109,9 @@ public final class MemberFlags {
         warn.accept(
             "no other member could reach the peer URL "
                 + String.join(", ", cluster.peerUrls().get(cluster.self()))
-                + "; before you add a second member, run 'etcdctl member update ID --peer-urls=URL' with an address of this machine");
+                + "; if 'etcdctl member list' still shows it, run"
+                + " 'etcdctl member update ID --peer-urls=URL' with an address of this machine"
+                + " before you add a second member");
       }
       return cluster;
     } catch (ParameterException e) {

@@ -4,8 +4,10 @@ package dev.balsa.examples.kv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.examples.kv.server.membership.PeerUrls;
 import dev.balsa.examples.kv.tls.TlsConfig;
 import dev.balsa.examples.kv.tls.TlsFiles;
+import dev.balsa.raft.node.Members;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -13,6 +15,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 
@@ -188,6 +191,16 @@ class ServerCommandTest {
         .hasMessageContaining("nobody else finds a member at 0.0.0.0:2380; name");
     assertThat(parse(listen, "--initial-advertise-peer-urls=http://b:2380").listenPeerUrl())
         .isEqualTo("http://0.0.0.0:2380");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"0.0.0.0", "[::]", "[::0]", "[0:0:0:0:0:0:0:0]"})
+  void aSoleMemberMayAdvertiseAWildcardInAnySpelling(String host) {
+    MemberConfig config = parse("--initial-advertise-peer-urls=http://" + host + ":2380");
+
+    assertThat(config.cluster().members().membership().members())
+        .extracting(Members::addressOf)
+        .containsExactly(PeerUrls.WILDCARD_PLACEHOLDER);
   }
 
   @Test

@@ -7,6 +7,8 @@ import dev.balsa.raft.model.Member;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.spi.Transport;
+import io.netty.util.NetUtil;
+import java.util.Arrays;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,6 +63,12 @@ public final class PeerUrls {
       return "name a peer's socket unix://NAME:NUMBER in lower case, a file in the working directory";
     }
     return SYNTAX.problemOf(parsed.hostAndPort());
+  }
+
+  /** Whether this well-formed URL names all addresses of a machine, in any spelling. */
+  public static boolean isWildcard(String url) {
+    byte[] address = NetUtil.createByteArrayFromIpAddressString(Url.parse(url).host());
+    return address != null && Arrays.equals(address, new byte[address.length]);
   }
 
   /** Each URL once and in its canonical spelling; text that is no peer URL stays as it is. */
