@@ -118,6 +118,13 @@ final class LibraryCommand implements Callable<Integer> {
   private String release;
 
   @Option(
+      names = "--together",
+      description =
+          "With --against or --release: load the clusters at once, so that they compete for the"
+              + " machine. Otherwise they take turns.")
+  private boolean isTogether;
+
+  @Option(
       names = "--jit-warm-up",
       defaultValue = "30",
       paramLabel = "SECONDS",
@@ -149,6 +156,10 @@ final class LibraryCommand implements Callable<Integer> {
     check();
     PrintWriter out = spec.commandLine().getOut();
     List<Variant> variants = variants();
+    // Modes can share a cluster, which takes only one load at a time.
+    require(
+        !isTogether || release != null || (!peers.isEmpty() && variants.size() == 1),
+        "--together needs --release, or --against with a single mode");
     if (release != null) {
       return compareWithRelease(variants, out);
     }
@@ -197,7 +208,7 @@ final class LibraryCommand implements Callable<Integer> {
         libraries.add(peer, classPath, scratch.path());
         libraries.warmUp(outstanding, warmUp);
       }
-      libraries.measure(outstanding, rounds).print(out, json);
+      libraries.measure(outstanding, rounds, isTogether).print(out, json);
       return libraries.errors() == 0 ? 0 : 1;
     }
   }
@@ -224,7 +235,7 @@ final class LibraryCommand implements Callable<Integer> {
         builds.warmUp(outstanding, warmUp);
         builds.addRelease(setup(variant), release, scratch.path());
         builds.warmUp(outstanding, warmUp);
-        builds.measure(outstanding, rounds).print(out, json);
+        builds.measure(outstanding, rounds, isTogether).print(out, json);
         errors += builds.errors();
       }
     }

@@ -17,18 +17,23 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Balsa's modes beside each other, another release or other Raft libraries. All clusters stay up,
- * so that their code stays compiled, and take the load in turn. A run starts only when all of them
- * are idle.
+ * so that their code stays compiled, and take the load in turn or together. A run in turn starts
+ * only when all of them are idle.
  */
 @NullMarked
 final class PeerComparison implements AutoCloseable {
@@ -37,7 +42,7 @@ final class PeerComparison implements AutoCloseable {
   private final List<Target> targets = new ArrayList<>();
   private final Map<Variant, LibraryCluster> own = new HashMap<>();
   private final List<Variant> variants = new ArrayList<>();
-  private final Set<LibraryCluster> loaded = new HashSet<>();
+  private final Set<LibraryCluster> loaded = ConcurrentHashMap.newKeySet();
   private @Nullable RawWrites disk;
   private final int payloadBytes;
   private final PrintWriter progress;
@@ -128,14 +133,18 @@ final class PeerComparison implements AutoCloseable {
         : new Comparison("library", names, (target, other) -> other.equals(baselines.get(target)));
   }
 
-  Comparison measure(List<Integer> loads, Rounds rounds) throws IOException, InterruptedException {
+  Comparison measure(List<Integer> loads, Rounds rounds, boolean isTogether)
+      throws IOException, InterruptedException {
     Comparison comparison = comparison();
     for (int round = 0; round < rounds.count(); round++) {
       for (int outstanding : loads) {
+        List<Measurement> runs = isTogether ? runTogether(outstanding, rounds) : List.of();
         for (int target : comparison.order(round)) {
-          awaitRest();
-          targets.get(target).run(outstanding, rounds.warmUp());
-          Measurement run = targets.get(target).run(outstanding, rounds.measured());
+          if (!isTogether) {
+            awaitRest();
+          }
+          Measurement run =
+              isTogether ? runs.get(target) : runRound(targets.get(target), outstanding, rounds);
           report("round " + (round + 1), names.get(target), outstanding, run);
           String load = ", " + outstanding + " outstanding";
           comparison.add("ops/s" + load, target, run.operationsPerSecond());
@@ -147,6 +156,31 @@ final class PeerComparison implements AutoCloseable {
       }
     }
     return comparison;
+  }
+
+  private static Measurement runRound(Target target, int outstanding, Rounds rounds)
+      throws IOException, InterruptedException {
+    target.run(outstanding, rounds.warmUp());
+    return target.run(outstanding, rounds.measured());
+  }
+
+  /** Loads all targets at once, so that they compete for the processors and the disk. */
+  private List<Measurement> runTogether(int outstanding, Rounds rounds)
+      throws IOException, InterruptedException {
+    List<Callable<Measurement>> loads = new ArrayList<>();
+    targets.forEach(target -> loads.add(() -> runRound(target, outstanding, rounds)));
+    ExecutorService threads = Executors.newCachedThreadPool();
+    try {
+      List<Measurement> runs = new ArrayList<>();
+      for (Future<Measurement> run : threads.invokeAll(loads)) {
+        runs.add(run.get());
+      }
+      return runs;
+    } catch (ExecutionException e) {
+      throw new IOException(e.getMessage(), e);
+    } finally {
+      threads.shutdown();
+    }
   }
 
   /** Waits only for the clusters that have run: many idle ones together are never at rest. */

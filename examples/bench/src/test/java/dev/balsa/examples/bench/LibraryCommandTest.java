@@ -100,6 +100,36 @@ class LibraryCommandTest {
   }
 
   @Test
+  @Tag("e2e")
+  @Timeout(600)
+  @Tag("extended")
+  void clustersThatAreLoadedTogetherAreCompared() throws IOException {
+    Path release = Files.createDirectory(directory.resolve("release"));
+    int status =
+        run(
+            "library",
+            "--dir=" + directory,
+            "--release=" + release,
+            "--together",
+            "--outstanding=4",
+            "--seconds=1",
+            "--jit-warm-up=1",
+            "--rounds=2");
+
+    assertThat(status).as(err.toString()).isZero();
+    assertThat(out.toString())
+        .containsPattern("ops/s, 4 outstanding( +[0-9.]+x){3} +balsa / release");
+  }
+
+  @Test
+  void onlySeparateClustersCanBeLoadedTogether() {
+    assertThat(run("library", "--together")).isEqualTo(2);
+    assertThat(run("library", "--together", "--against=jraft", "--modes=leader,reads"))
+        .isEqualTo(2);
+    assertThat(err.toString()).contains("--together needs --release, or --against with a single");
+  }
+
+  @Test
   void anUnknownPeerIsReportedWithTheKnownOnes() {
     assertThat(run("library", "--against=paxos")).isEqualTo(2);
     assertThat(err.toString()).contains("paxos", "jraft", "ratis", "aeron");
