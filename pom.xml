@@ -769,6 +769,7 @@
                   <fileset dir="${project.build.directory}/main" includes="*.jar" excludes="*-${project.version}.jar *-tests.jar"
                            erroronmissingdir="false"/>
                 </delete>
+                <delete dir="${project.build.directory}/exhaust-lib"/>
                 <touch file="${project.build.directory}/started" mkdirs="true" verbose="false"
                        datetime="${maven.build.timestamp}" pattern="${maven.build.timestamp.format}"/>
               </target>
