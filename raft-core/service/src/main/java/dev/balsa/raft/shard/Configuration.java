@@ -59,7 +59,7 @@ record Configuration(Founding founding, EntryId id, List<Long> members) {
     return founding.supersedes(other.founding);
   }
 
-  /** Whether this is still the sole voter that a copy or restore began with, and another serves. */
+  /** Whether this is a copy or restore that never got a second member, and a later one serves. */
   boolean wasAbandonedFor(Configuration serving) {
     return Founding.generationOf(founding.index()) > 0
         && members.size() == 1

@@ -279,12 +279,12 @@ class ShardCopyTest {
     assertThat(problems()).isEmpty();
   }
 
-  private void interruptCopy(Backup backup) {
+  private void interruptCopy(long host, Backup backup) {
     long earlier = hosts.on(1).cluster.catalog().inventory(COPY).configuration().id().index();
-    var unused = copy(4, backup);
+    var unused = copy(host, backup);
     hosts.runUntil(
         () -> hosts.on(1).cluster.catalog().inventory(COPY).configuration().id().index() > earlier);
-    hosts.restart(4);
+    hosts.restart(host);
     hosts.run(5_000);
     connectAll();
   }
@@ -292,7 +292,7 @@ class ShardCopyTest {
   @Test
   void aCopyThatDoesNotAdvanceIsANoticeAndAfterFiveMinutesAWarning() throws IOException {
     Backup backup = begin();
-    interruptCopy(backup);
+    interruptCopy(4, backup);
     try (CapturedLog log = new CapturedLog()) {
       hosts.run(20_000);
       assertThat(log.text()).doesNotContain("WARN");
@@ -312,7 +312,7 @@ class ShardCopyTest {
     assertThat(problems()).map(Problem::kind).containsExactly(ProblemKind.COPY_STALLED);
     assertThat(ProblemKind.COPY_STALLED.severity()).isEqualTo(ProblemKind.Severity.WARNING);
 
-    interruptCopy(backup);
+    interruptCopy(4, backup);
     assertThat(hosts.on(1).unfinishedCopies().get(COPY)).isLessThan(Duration.ofMinutes(1));
     assertThat(problems()).map(Problem::kind).containsExactly(ProblemKind.COPYING);
     hosts.await(hosts.on(1).delete(COPY));
@@ -388,6 +388,35 @@ class ShardCopyTest {
       assertTotal(5);
       assertThat(hosts.await(hosts.on(1).unexpectedReplicas())).isEmpty();
     }
+  }
+
+  @Test
+  @Tag("slow")
+  void anEarlyAttemptThatCannotStartIsKeptUntilItIsDiscarded() throws IOException {
+    Backup backup = begin();
+    var unused = copy(4, backup);
+    hosts.runUntil(() -> hosts.running.get(4L).find(COPY).isPresent());
+    hosts.beforeStart =
+        host -> {
+          if (host == 4) {
+            throw new UncheckedIOException(new IOException("no database"));
+          }
+        };
+    hosts.restart(4);
+    hosts.run(5_000);
+    // A founding names only the two attempts before it.
+    interruptCopy(2, backup);
+    interruptCopy(2, backup);
+    unused = copy(2, backup);
+    hosts.run(20_000);
+    assertThat(hosts.await(hosts.on(1).unexpectedReplicas())).hasSize(1);
+
+    hosts.beforeStart = host -> {};
+    hosts.await(hosts.on(4).discardReplica(COPY, 4));
+    hosts.run(20_000);
+
+    assertThat(hosts.await(copy(2, backup))).isFalse();
+    assertTotal(5);
   }
 
   @Test

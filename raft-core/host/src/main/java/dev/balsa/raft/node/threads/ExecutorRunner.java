@@ -44,7 +44,7 @@ final class ExecutorRunner implements Runner {
   private Future<?> alarm;
   private long alarmNanos;
 
-  /** The executor has one thread, and outlives the agent. */
+  /** The executor has one thread. Unless this runner owns it, it outlives the agent. */
   ExecutorRunner(
       Agent agent, NanoClock clock, ScheduledExecutorService executor, boolean ownsExecutor) {
     this.ownsExecutor = ownsExecutor;
