@@ -192,7 +192,7 @@ public final class KvMember implements AutoCloseable {
         budget.requestBytes() >> 20,
         budget.responseBytes() >> 20,
         connections.clientPort.limit());
-    MetricsPort metricsPort = null;
+    ClientPort clientPort = null;
     try {
       parts.watches.start();
       parts.corruptionCheck.start(context, timer, config.corruptionCheck());
@@ -201,13 +201,7 @@ public final class KvMember implements AutoCloseable {
           && config.options().gates().contains(FeatureGate.INITIAL_CORRUPT_CHECK)) {
         StartupSettings.checkBeforeServing(config, parts);
       }
-      metricsPort =
-          MetricsPort.open(
-              config.listenMetricsUrls(),
-              tls.port(),
-              connections.metricsPort,
-              HttpRoutes.ofMetricsPort(context, metrics)::newHandler);
-      ClientPort clientPort =
+      clientPort =
           ClientServices.serve(
               config,
               tls,
@@ -220,6 +214,13 @@ public final class KvMember implements AutoCloseable {
               metrics,
               connections,
               timer);
+      // Last, so that no probe finds the member ready while clients are still refused.
+      MetricsPort metricsPort =
+          MetricsPort.open(
+              config.listenMetricsUrls(),
+              tls.port(),
+              connections.metricsPort,
+              HttpRoutes.ofMetricsPort(context, metrics)::newHandler);
       keepHouse(config, context, parts, timer);
       tls.warnOfExpiry(timerThread);
       new Introduction(config, context, timer, onReady).start();
@@ -237,8 +238,8 @@ public final class KvMember implements AutoCloseable {
           metricsPort,
           clientPort);
     } catch (StartException e) {
-      if (metricsPort != null) {
-        metricsPort.close();
+      if (clientPort != null) {
+        clientPort.close();
       }
       parts.watches.close();
       node.close();

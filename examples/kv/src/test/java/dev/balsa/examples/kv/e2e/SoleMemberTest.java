@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.examples.kv.launcher.MemberProcess;
+import dev.balsa.examples.kv.trial.Ports;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -67,6 +72,28 @@ class SoleMemberTest {
       first.start(flags);
       cluster.awaitServing();
       assertThat(Shell.etcdctl(second.endpoint(), "get", "sky").succeeds().text()).endsWith("blue");
+    }
+  }
+
+  @Test
+  void theMetricsPortOpensOnlyAfterTheClientPort() {
+    try (Cluster cluster = Cluster.of("metrics-port", 1)) {
+      MemberProcess member = cluster.member(1);
+      int metricsPort = Ports.reserve();
+      List<String> flags = new ArrayList<>(cluster.flags(member));
+      flags.add("--listen-metrics-urls=http://127.0.0.1:" + metricsPort);
+      member.start(flags);
+
+      await(() -> accepts(metricsPort));
+      assertThat(accepts(member.clientPort())).isTrue();
+    }
+  }
+
+  private static boolean accepts(int port) {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      return socket.isConnected();
+    } catch (IOException refused) {
+      return false;
     }
   }
 
