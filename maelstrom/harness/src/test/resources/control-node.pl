@@ -161,6 +161,7 @@ my %handlers = (
   },
   topology  => sub { @neighbors = @{$_[0]{topology}{$me}}; return {} },
   broadcast => \&add,
+  broadcast_ok => sub { return undef },
   add       => \&add,
   push      => sub { %added = (%added, %{$_[0]{added}}); return undef },
   pull      => sub { return {added => \%added} },

@@ -30,7 +30,7 @@ public final class MaelstromCluster extends Cluster {
   /** The history keeps every reply, and checking it takes many times their size in heap. */
   private static final long MAX_REPLY_BYTES = Runtime.getRuntime().maxMemory() / 24;
 
-  /** How long a restarted node's peers wait for its setup, once it has sent a message. */
+  /** How long a restarted node's peers wait for its setup, once it has sent them a message. */
   private static final long MAX_PEER_DELAY_MILLIS = 3_000;
 
   private final List<String> command;
@@ -104,7 +104,7 @@ public final class MaelstromCluster extends Cluster {
             input, message -> message.source().equals("c0") || message.body().has("in_reply_to"));
     // A node may need its peers to answer init. A silent one is more likely still starting.
     Runnable admitPeers = () -> gate.admit(message -> network.isServer(message.source()));
-    output.onFirstMessage(() -> runAfter(MAX_PEER_DELAY_MILLIS, admitPeers));
+    output.onFirstPeerMessage(() -> runAfter(MAX_PEER_DELAY_MILLIS, admitPeers));
     runAfter(initTimeout.toMillis() / 2, admitPeers);
     gates.put(name, gate);
     return gate;

@@ -33,7 +33,7 @@ final class NodeOutput {
   private final Diagnostics diagnostics;
   private final IntConsumer onReplyBytes;
   private final ByteArrayOutputStream line = new ByteArrayOutputStream();
-  private final CompletableFuture<Boolean> firstMessage = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> firstPeerMessage = new CompletableFuture<>();
   private volatile boolean isClosing;
   private volatile boolean isBroken;
   private volatile boolean hasReplied;
@@ -85,7 +85,6 @@ final class NodeOutput {
       return;
     }
     if (!isClosing) {
-      firstMessage.complete(true);
       route(message);
     } else if (lateReply == null
         && !network.isServer(message.destination())
@@ -119,6 +118,8 @@ final class NodeOutput {
       } else {
         warn("in_reply_to", "a reply without an integer \"in_reply_to\", which the client ignores");
       }
+    } else {
+      firstPeerMessage.complete(true);
     }
     while (network.isCongested() && !isClosing) {
       warn("flood", "messages faster than the network delivers them, and was slowed down");
@@ -145,9 +146,9 @@ final class NodeOutput {
         new String(bytes, 0, Math.min(bytes.length, MAX_QUOTED_BYTES), StandardCharsets.UTF_8));
   }
 
-  /** Runs the action once the process has sent a message. It must not block. */
-  void onFirstMessage(Runnable action) {
-    var unused = firstMessage.thenRun(action);
+  /** Runs the action once the process has sent a message to a peer. It must not block. */
+  void onFirstPeerMessage(Runnable action) {
+    var unused = firstPeerMessage.thenRun(action);
   }
 
   /** Whether the process has replied to any client. */

@@ -20,11 +20,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 @Tag("slow")
+@Timeout(300)
 class MaelstromClusterTest {
   @Test
   void initIsTheFirstMessageOfARestartedNode(@TempDir Path directory) throws Exception {
@@ -115,7 +117,7 @@ class MaelstromClusterTest {
         List.of("n0", "n1"),
         directory,
         network,
-        Duration.ofMinutes(1));
+        Duration.ofHours(1)); // so that half of it never admits the peers
   }
 
   private static void startAndKillFirst(Cluster cluster) throws Exception {
