@@ -177,7 +177,10 @@ final class PeerComparison implements AutoCloseable {
       }
       return runs;
     } catch (ExecutionException e) {
-      throw new IOException(e.getMessage(), e);
+      if (e.getCause() instanceof RuntimeException failure) {
+        throw failure;
+      }
+      throw e.getCause() instanceof IOException failure ? failure : new IOException(e.getCause());
     } finally {
       threads.shutdown();
     }

@@ -40,7 +40,7 @@ public final class PeerUrls {
       boolean isWildcard = false;
       String problem;
       try {
-        isWildcard = Url.parse(text).isWildcard();
+        isWildcard = isWildcard(text);
         problem = problemOf(text);
       } catch (IllegalArgumentException e) {
         problem = e.getMessage();
