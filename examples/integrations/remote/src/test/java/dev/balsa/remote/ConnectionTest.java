@@ -4,6 +4,7 @@ package dev.balsa.remote;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.balsa.raft.contract.CuttableProxy;
 import dev.balsa.remote.proto.Failure;
 import dev.balsa.remote.proto.Request;
 import dev.balsa.remote.proto.Response;
@@ -28,11 +29,11 @@ class ConnectionTest extends RemoteFixture {
 
   @BeforeEach
   void connect() throws Exception {
-    Relay relay = closing(new Relay(single(server -> server).server.port()));
-    hosts = new Hosts(List.of(relay.address()), null, false, true);
-    onLoop(() -> connection = hosts.connect(relay.address()));
+    CuttableProxy proxy = closing(new CuttableProxy(single(server -> server).server.port()));
+    hosts = new Hosts(List.of(proxy.address()), null, false, true);
+    onLoop(() -> connection = hosts.connect(proxy.address()));
     send(1).result.get();
-    relay.dropsResponses = true;
+    proxy.dropResponses(true);
   }
 
   @AfterEach

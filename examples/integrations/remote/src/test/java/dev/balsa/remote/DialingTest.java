@@ -5,6 +5,7 @@ import static dev.balsa.raft.waiting.GroupWaits.awaitServed;
 import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.contract.CuttableProxy;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.OutcomeUnknownException;
@@ -118,14 +119,14 @@ class DialingTest extends RemoteFixture {
   @Tag("slow")
   void aSpareThatIsLostWithTheUsedHostIsLeftAtTheSameTime() throws Exception {
     cluster.start(directory, 2, false, server -> server);
-    Relay used = closing(new Relay(cluster.host(1).server.port()));
-    Relay spare = closing(new Relay(cluster.host(2).server.port()));
+    CuttableProxy used = closing(new CuttableProxy(cluster.host(1).server.port()));
+    CuttableProxy spare = closing(new CuttableProxy(cluster.host(2).server.port()));
     Hosts hosts = hostsAt(used.address(), spare.address());
     Connection first = connect(hosts, used.address());
     connect(hosts, spare.address());
 
-    used.dropsResponses = true;
-    spare.dropsResponses = true;
+    used.dropResponses(true);
+    spare.dropResponses(true);
     hosts.loop.submit(() -> first.send(new PendingCall(add(1)), response -> {})).get();
 
     assertThat(afterTicks(hosts, 12)).containsExactly(used.address(), spare.address());
@@ -136,7 +137,7 @@ class DialingTest extends RemoteFixture {
   @Tag("slow")
   void noSpareGoesToTheAdvertisedAddressOfTheHostInUse() throws Exception {
     var host = single(server -> server);
-    String alias = closing(new Relay(host.server.port())).address();
+    String alias = closing(new CuttableProxy(host.server.port())).address();
     Hosts hosts = hostsAt(alias, host.address);
     connect(hosts, alias);
 
@@ -147,7 +148,7 @@ class DialingTest extends RemoteFixture {
   @Tag("slow")
   void aSpareThatLeadsToTheHostInUseIsClosedAndNotDialedAgain() throws Exception {
     var host = single(server -> server);
-    String alias = closing(new Relay(host.server.port())).address();
+    String alias = closing(new CuttableProxy(host.server.port())).address();
     Hosts hosts = hostsAt(host.address, alias);
     Connection used = connect(hosts, host.address);
     CompletableFuture<Response> response = new CompletableFuture<>();
@@ -202,10 +203,10 @@ class DialingTest extends RemoteFixture {
   @Test
   @Tag("slow")
   void anIdleClientLeavesAHostThatHasVanishedAfterAMinute() throws Exception {
-    Relay relay = closing(new Relay(single(server -> server).server.port()));
-    Hosts hosts = hostsAt(/* discovers= */ true, relay.address());
-    Connection idle = connect(hosts, relay.address());
-    relay.dropsResponses = true;
+    CuttableProxy proxy = closing(new CuttableProxy(single(server -> server).server.port()));
+    Hosts hosts = hostsAt(/* discovers= */ true, proxy.address());
+    Connection idle = connect(hosts, proxy.address());
+    proxy.dropResponses(true);
 
     afterTicks(hosts, 600);
     assertThat(onLoop(hosts, idle::isClosed)).isFalse();

@@ -5,6 +5,7 @@ import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.balsa.raft.contract.CuttableProxy;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedClient;
@@ -51,10 +52,10 @@ class KeyedCommandsTest extends RemoteFixture {
   void anUnknownOutcomeIsResolvedByRepeatingTheKey() throws Exception {
     cluster.isPreset = true;
     var host = single(server -> server);
-    Relay relay = closing(new Relay(host.server.port()));
-    var client = client(RemoteClient.builder(relay.address()).discovery(false));
+    CuttableProxy proxy = closing(new CuttableProxy(host.server.port()));
+    var client = client(RemoteClient.builder(proxy.address()).discovery(false));
     client.proposeOnce("a", 1L).get();
-    relay.dropsResponses = true;
+    proxy.dropResponses(true);
     var lost = client.proposeOnce("b", 1L);
     await(() -> host.machine.total == 2);
     client.close();

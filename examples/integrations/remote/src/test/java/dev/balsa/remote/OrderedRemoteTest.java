@@ -6,6 +6,7 @@ import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.balsa.raft.contract.CuttableProxy;
 import dev.balsa.raft.node.Indexed;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.service.Applied;
@@ -90,13 +91,14 @@ class OrderedRemoteTest extends RemoteFixture {
 
   @Test
   void keepsOrderThroughLostConnectionsAndAnOverloadedServer() throws Exception {
-    Relay relay = closing(new Relay(portOf(single(server -> server.maxRequests(500)))));
-    var client = client(RemoteClient.builder(relay.address()).discovery(false));
+    CuttableProxy proxy =
+        closing(new CuttableProxy(portOf(single(server -> server.maxRequests(500)))));
+    var client = client(RemoteClient.builder(proxy.address()).discovery(false));
     var session = client.openOrderedSession().get();
     loadDuring(
         session,
         () -> {
-          relay.dropConnections();
+          proxy.dropConnections();
           return CompletableFuture.completedFuture(0);
         });
   }
@@ -107,12 +109,12 @@ class OrderedRemoteTest extends RemoteFixture {
     TypedClient.of(Codec.LONG, host.node)
         .changeLimits(SessionLimits.DEFAULT.withMaxUnacknowledged(16))
         .get();
-    Relay relay = closing(new Relay(portOf(host)));
-    var client = client(RemoteClient.builder(relay.address()).discovery(false));
+    CuttableProxy proxy = closing(new CuttableProxy(portOf(host)));
+    var client = client(RemoteClient.builder(proxy.address()).discovery(false));
     for (int round = 0; round < 10; round++) {
       var calls = Stream.generate(() -> client.propose(1L)).limit(15).toList();
       if (round == 5) {
-        relay.dropConnections();
+        proxy.dropConnections();
       }
       calls.forEach(CompletableFuture::join);
     }
@@ -228,14 +230,14 @@ class OrderedRemoteTest extends RemoteFixture {
   /** The amounts grow with the timeout, so that late commands of earlier rounds do not count. */
   private boolean givesUpAfterTwoCommandsHaveRun(TestCluster.Host host, long scale)
       throws Exception {
-    Relay relay = closing(new Relay(portOf(host)));
-    var builder = RemoteClient.builder(relay.address()).discovery(false);
+    CuttableProxy proxy = closing(new CuttableProxy(portOf(host)));
+    var builder = RemoteClient.builder(proxy.address()).discovery(false);
     var client = client(builder.timeout(Duration.ofMillis(1500 * scale)));
     var session = awaitServed(client::openOrderedSession);
-    relay.dropsResponses = true;
+    proxy.dropResponses(true);
     var calls = List.of(session.propose(scale), session.propose(scale));
     await(() -> host.machine.total >= 2 * scale || calls.get(1).isDone());
-    relay.cut();
+    proxy.close();
     if (host.machine.total < 2 * scale) {
       return false;
     }

@@ -4,6 +4,7 @@ package dev.balsa.remote;
 import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.contract.CuttableProxy;
 import dev.balsa.raft.node.Indexed;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -18,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /** The client has only a proxy's address, and must find a working host without attemptTimeout. */
 @Tag("slow")
 class ProxyTest extends RemoteFixture {
-  private RemoteClient<Long, Long, String, Long> behind(Relay proxy, boolean discovers) {
+  private RemoteClient<Long, Long, String, Long> behind(CuttableProxy proxy, boolean discovers) {
     return client(
         RemoteClient.builder(proxy.address())
             .discovery(discovers)
@@ -32,7 +33,8 @@ class ProxyTest extends RemoteFixture {
     int port = host.server.port();
     host.server.close();
     closing(new ServerSocket(port, 50, InetAddress.getLoopbackAddress())); // accepts nothing
-    Relay proxy = closing(new Relay(closing(host.builder().bind("127.0.0.1:0").start()).port()));
+    CuttableProxy proxy =
+        closing(new CuttableProxy(closing(host.builder().bind("127.0.0.1:0").start()).port()));
     var client = behind(proxy, true);
     client.propose(1L).get();
 
@@ -50,19 +52,19 @@ class ProxyTest extends RemoteFixture {
   @Test
   void leavesABackendThatIsSilentOrWhoseGroupHasStopped() throws Exception {
     cluster.start(directory, 3, false, server -> server);
-    Relay frozen = closing(new Relay(cluster.host(1).server.port()));
-    Relay proxy = closing(new Relay(frozen.port()));
+    CuttableProxy frozen = closing(new CuttableProxy(cluster.host(1).server.port()));
+    CuttableProxy proxy = closing(new CuttableProxy(frozen.port()));
     var client = behind(proxy, false);
     client.propose(1L).get();
 
-    frozen.dropsResponses = true;
+    frozen.dropResponses(true);
     Future<Indexed<Long>> unanswered = client.propose(1L);
     await(() -> cluster.host(1).machine.total == 2);
-    proxy.backendPort = cluster.host(2).server.port();
+    proxy.forwardTo(cluster.host(2).server.port());
     assertThat(unanswered.get().result()).isEqualTo(2);
 
     cluster.host(2).node.stopGroup().get();
-    proxy.backendPort = cluster.host(3).server.port();
+    proxy.forwardTo(cluster.host(3).server.port());
     assertThat(client.propose(1L).get().result()).isEqualTo(3);
   }
 
@@ -71,7 +73,7 @@ class ProxyTest extends RemoteFixture {
     var shards = cluster.start(directory, 2, true, server -> server).host(1).shards;
     shards.create(1, Set.of(1L)).get();
     shards.create(2, Set.of(2L)).get();
-    Relay proxy = closing(new Relay(cluster.host(1).server.port()));
+    CuttableProxy proxy = closing(new CuttableProxy(cluster.host(1).server.port()));
     var client = behind(proxy, false);
     client.propose(1, 1L).get();
 
@@ -81,7 +83,7 @@ class ProxyTest extends RemoteFixture {
     await(() -> proxy.accepted() >= before + 4 || elsewhere.isDone());
     assertThat(elsewhere).isNotDone();
 
-    proxy.backendPort = cluster.host(2).server.port();
+    proxy.forwardTo(cluster.host(2).server.port());
     assertThat(elsewhere.get().result()).isEqualTo(5);
   }
 }

@@ -5,6 +5,7 @@ import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.contract.CuttableProxy;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.Indexed;
 import dev.balsa.raft.node.OutcomeUnknownException;
@@ -114,17 +115,17 @@ class RemoteClientTest extends RemoteFixture {
     assertThat(client.query(shard, "total").get()).isEqualTo(sums.size());
   }
 
-  /** A client that leaves a silent relay only when the test cuts it. */
-  private static RemoteClient.Builder stayingWith(Relay relay) {
+  /** A client that leaves a silent proxy only when the test closes it. */
+  private static RemoteClient.Builder stayingWith(CuttableProxy proxy) {
     Duration never = Duration.ofHours(1);
-    return RemoteClient.builder(relay.address()).attemptTimeout(never).pingTimeout(never);
+    return RemoteClient.builder(proxy.address()).attemptTimeout(never).pingTimeout(never);
   }
 
   /** The second of two commands is applied, and its response is lost. */
   private Future<Indexed<Long>> loseResponse(
-      RemoteClient<Long, Long, String, Long> client, Relay relay) throws Exception {
+      RemoteClient<Long, Long, String, Long> client, CuttableProxy proxy) throws Exception {
     client.propose(1L).get();
-    relay.dropsResponses = true;
+    proxy.dropResponses(true);
     var call = client.propose(1L);
     await(() -> cluster.host(1).machine.total == 2);
     return call;
@@ -132,12 +133,12 @@ class RemoteClientTest extends RemoteFixture {
 
   @Test
   void retryAfterASilentHostReturnsTheFirstResult() throws Exception {
-    Relay relay = closing(new Relay(single(server -> server).server.port()));
+    CuttableProxy proxy = closing(new CuttableProxy(single(server -> server).server.port()));
     var client =
         client(
-            RemoteClient.builder(relay.address(), cluster.host(1).address)
+            RemoteClient.builder(proxy.address(), cluster.host(1).address)
                 .attemptTimeout(Duration.ofSeconds(1)));
-    assertThat(loseResponse(client, relay).get().result()).isEqualTo(2);
+    assertThat(loseResponse(client, proxy).get().result()).isEqualTo(2);
     assertThat(client.query("total").get()).isEqualTo(2);
   }
 
@@ -145,15 +146,15 @@ class RemoteClientTest extends RemoteFixture {
   void rejectionNamesItsCodeAndSettlesALostAttempt() throws Exception {
     cluster.isPreset = true;
     var host = single(server -> server);
-    Relay relay = closing(new Relay(host.server.port()));
+    CuttableProxy proxy = closing(new CuttableProxy(host.server.port()));
     var client =
         client(
-            RemoteClient.builder(relay.address(), host.address)
+            RemoteClient.builder(proxy.address(), host.address)
                 .attemptTimeout(Duration.ofSeconds(1)));
     client.propose(1L).get();
     AtomicInteger runs = new AtomicInteger();
     host.machine.onApply = runs::incrementAndGet;
-    relay.dropsResponses = true;
+    proxy.dropResponses(true);
     assertThatThrownBy(client.propose(Long.MIN_VALUE)::get)
         .cause()
         .isInstanceOfSatisfying(
@@ -167,11 +168,11 @@ class RemoteClientTest extends RemoteFixture {
   @Test
   void expiredSessionIsReplacedOnlyForCommandsThatCannotHaveRun() throws Exception {
     var host = single(server -> server);
-    Relay relay = closing(new Relay(host.server.port()));
-    var client = client(stayingWith(relay));
-    var call = loseResponse(client, relay);
+    CuttableProxy proxy = closing(new CuttableProxy(host.server.port()));
+    var client = client(stayingWith(proxy));
+    var call = loseResponse(client, proxy);
     closeSessions(host);
-    relay.cut();
+    proxy.close();
     assertUnknown(call, "SESSION_EXPIRED");
     assertThat(client.propose(1L).get().result()).isEqualTo(3);
     closeSessions(host);
@@ -181,11 +182,11 @@ class RemoteClientTest extends RemoteFixture {
   @Test
   void sessionThatAnotherClientHasUsedIsReplacedAndNothingRunsTwice() throws Exception {
     var host = single(server -> server);
-    Relay relay = closing(new Relay(host.server.port()));
-    var client = client(stayingWith(relay));
-    var call = loseResponse(client, relay);
+    CuttableProxy proxy = closing(new CuttableProxy(host.server.port()));
+    var client = client(stayingWith(proxy));
+    var call = loseResponse(client, proxy);
     useAllSessions(host, 1_000_000);
-    relay.cut();
+    proxy.close();
     assertUnknown(call, "ALREADY_ACKNOWLEDGED");
     assertThat(client.propose(1L).get().result()).isEqualTo(3);
     useAllSessions(host, 2); // the client's next number
@@ -214,9 +215,9 @@ class RemoteClientTest extends RemoteFixture {
     TypedClient.of(Codec.LONG, host.node)
         .changeLimits(SessionLimits.DEFAULT.withMaxSessions(1))
         .get();
-    Relay relay = closing(new Relay(host.server.port()));
-    var client = client(stayingWith(relay).maxRequests(1));
-    var call = loseResponse(client, relay);
+    CuttableProxy proxy = closing(new CuttableProxy(host.server.port()));
+    var client = client(stayingWith(proxy).maxRequests(1));
+    var call = loseResponse(client, proxy);
     assertRefused(client.propose(1L), "OVERLOADED", "maxRequests=1");
     client.close();
     assertUnknown(call, "STOPPED");

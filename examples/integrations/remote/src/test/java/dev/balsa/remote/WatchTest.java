@@ -7,6 +7,7 @@ import static dev.balsa.raft.waiting.Waits.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.contract.CuttableProxy;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.remote.Authorizer.Action;
 import dev.balsa.remote.TestCluster.Host;
@@ -205,21 +206,21 @@ class WatchTest extends RemoteFixture {
   @Tag("slow")
   void aWatchLeavesAHostThatFallsSilent() throws Exception {
     Host host = single(builder -> builder);
-    Relay relay = closing(new Relay(host.server.port()));
+    CuttableProxy proxy = closing(new CuttableProxy(host.server.port()));
     var client =
         client(
-            RemoteClient.builder(relay.address())
+            RemoteClient.builder(proxy.address())
                 .discovery(false)
                 .attemptTimeout(Duration.ofSeconds(2)));
     Watch<Long> watch = client.watch("total");
     watch.next().get();
     CompletableFuture<Long> changed = watch.next();
     awaitParked(host.server, 1);
-    int connections = relay.accepted();
-    relay.dropsResponses = true;
+    int connections = proxy.accepted();
+    proxy.dropResponses(true);
     client(host.address).propose(2L).get();
-    await(() -> relay.accepted() > connections);
-    relay.dropsResponses = false;
+    await(() -> proxy.accepted() > connections);
+    proxy.dropResponses(false);
     assertThat(changed.get()).isEqualTo(2);
   }
 

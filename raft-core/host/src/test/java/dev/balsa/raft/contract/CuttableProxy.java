@@ -10,14 +10,23 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
 
 /** A port that leads to another one, until it is cut. */
-final class CuttableProxy implements AutoCloseable {
+public final class CuttableProxy implements AutoCloseable {
   private final ServerSocket server;
-  private final IntSupplier target;
+  private final AtomicInteger accepted = new AtomicInteger();
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
+  private volatile IntSupplier target;
   private volatile boolean cut;
+  private volatile boolean dropsResponses;
+
+  /** Forwards to this loopback port. */
+  public CuttableProxy(int port) throws IOException {
+    this(() -> port);
+  }
 
   /** Leads to the loopback port that {@code target} names at each connection; 0 is nowhere. */
   CuttableProxy(IntSupplier target) throws IOException {
@@ -32,14 +41,34 @@ final class CuttableProxy implements AutoCloseable {
     thread.start();
   }
 
-  String address() {
-    return "127.0.0.1:" + server.getLocalPort();
+  public String address() {
+    return "127.0.0.1:" + port();
+  }
+
+  public int port() {
+    return server.getLocalPort();
+  }
+
+  /** The number of connections accepted so far. */
+  public int accepted() {
+    return accepted.get();
+  }
+
+  /** Forwards new connections to this loopback port. */
+  public void forwardTo(int port) {
+    target = () -> port;
+  }
+
+  /** While this is on, requests still arrive, but the server's bytes are discarded. */
+  public void dropResponses(boolean drops) {
+    dropsResponses = drops;
   }
 
   private void accept() {
     while (!server.isClosed()) {
       try {
         Socket near = server.accept();
+        accepted.incrementAndGet();
         daemon(() -> connect(near));
       } catch (IOException e) {
         return;
@@ -56,8 +85,8 @@ final class CuttableProxy implements AutoCloseable {
         return;
       }
       far.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), target.getAsInt()));
-      daemon(() -> copy(far, near));
-      copy(near, far);
+      daemon(() -> copy(far, near, () -> dropsResponses));
+      copy(near, far, () -> false);
     } catch (IOException e) {
       // The connection ends, which is what this is for.
     } finally {
@@ -65,7 +94,7 @@ final class CuttableProxy implements AutoCloseable {
     }
   }
 
-  private static void copy(Socket from, Socket to) {
+  private static void copy(Socket from, Socket to, BooleanSupplier discards) {
     byte[] buffer = new byte[16 << 10];
     try (from;
         to;
@@ -73,7 +102,9 @@ final class CuttableProxy implements AutoCloseable {
         OutputStream out = to.getOutputStream()) {
       int read = in.read(buffer);
       while (read >= 0) {
-        out.write(buffer, 0, read);
+        if (!discards.getAsBoolean()) {
+          out.write(buffer, 0, read);
+        }
         read = in.read(buffer);
       }
     } catch (IOException e) {
@@ -84,6 +115,11 @@ final class CuttableProxy implements AutoCloseable {
   /** Ends all connections, and each new one. */
   void cut() {
     cut = true;
+    dropConnections();
+  }
+
+  /** Ends all connections, but accepts new ones. */
+  public void dropConnections() {
     for (Socket socket : sockets) {
       close(socket);
     }
