@@ -4,6 +4,7 @@ package dev.balsa.examples.kv.backup;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.balsa.examples.kv.auth.Accounts;
 import dev.balsa.examples.kv.machine.MachineSnapshot;
+import dev.balsa.examples.kv.machine.Sha256;
 import dev.balsa.examples.kv.proto.AccountNotes;
 import dev.balsa.examples.kv.proto.ClusterNotes;
 import dev.balsa.examples.kv.proto.EtcdLease;
@@ -19,7 +20,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -86,12 +86,7 @@ final class EtcdSnapshot implements Closeable {
       throw new IOException(
           "it has no SHA-256 at its end; for a copy of member/snap/db, add --skip-hash-check");
     }
-    MessageDigest digest;
-    try {
-      digest = MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
-    }
+    MessageDigest digest = Sha256.newDigest();
     try (DataInputStream in = new DataInputStream(Files.newInputStream(file))) {
       byte[] buffer = new byte[1 << 16];
       for (long left = Files.size(file) - HASH_BYTES; left > 0; left -= buffer.length) {

@@ -13,7 +13,6 @@ import java.nio.file.Path;
 import java.security.DigestInputStream;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 
 /**
@@ -65,7 +64,7 @@ public final class Backup {
 
   /** Writes the file; the digest comes alone, after a flush. */
   public void writeTo(OutputStream out) throws IOException {
-    MessageDigest digest = sha256();
+    MessageDigest digest = Sha256.newDigest();
     DataOutputStream file = new DataOutputStream(new DigestOutputStream(out, digest));
     file.writeLong(MARK);
     file.writeLong(state.contents().state().revision());
@@ -84,7 +83,7 @@ public final class Backup {
    * @throws IOException if it is none, or damaged: then what was written must not be used
    */
   public static long read(InputStream in, OutputStream state) throws IOException {
-    MessageDigest digest = sha256();
+    MessageDigest digest = Sha256.newDigest();
     DataInputStream file = new DataInputStream(new DigestInputStream(in, digest));
     if (file.readLong() != MARK) {
       throw new IOException("it was not saved from this kind of cluster");
@@ -121,14 +120,6 @@ public final class Backup {
       KvMachine machine = new KvMachine(MachineListener.NONE);
       machine.restore(in);
       return machine.snapshot();
-    }
-  }
-
-  private static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
     }
   }
 }

@@ -10,8 +10,8 @@ import dev.balsa.examples.kv.proto.MaintenanceGrpc;
 import dev.balsa.examples.kv.proto.StatusRequest;
 import dev.balsa.examples.kv.server.KvMember;
 import dev.balsa.examples.kv.server.request.Callers;
+import dev.balsa.examples.kv.trial.Ports;
 import dev.balsa.raft.netty.tls.Certificates;
-import dev.balsa.raft.testkit.FreePorts;
 import io.grpc.ManagedChannel;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -170,7 +170,7 @@ class ClientPortTlsTest {
   @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
   void aResumedSessionDoesNotOutliveRevocation(String version) throws Exception {
     revoke(issue("other.example"));
-    int metrics = FreePorts.port();
+    int metrics = Ports.reserve();
     start(
         "--listen-metrics-urls=https://127.0.0.1:" + metrics,
         "--trusted-ca-file=" + home.resolve("ca"),

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server.membership;
 
+import dev.balsa.examples.kv.machine.Sha256;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.List;
 
 /** How members get their ids: never 0, and positive, so that people can read them as numbers. */
@@ -31,12 +31,7 @@ public final class MemberId {
   }
 
   private static long id(List<String> peerUrls, byte[] more) {
-    MessageDigest digest;
-    try {
-      digest = MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
-    }
+    MessageDigest digest = Sha256.newDigest();
     peerUrls.stream()
         .sorted()
         .forEach(
