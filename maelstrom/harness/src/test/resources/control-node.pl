@@ -140,6 +140,7 @@ my %handlers = (
     print STDERR "$me is up\n";
     # A test leaves one of these files for the next start.
     sleep 4 if unlink 'starts-slowly';
+    push @deferred, receive() if unlink 'awaits-a-peer';
     if (unlink 'needs-a-peer') {
       send_to($peers[0], {type => 'push', added => {}});
       push @deferred, receive();

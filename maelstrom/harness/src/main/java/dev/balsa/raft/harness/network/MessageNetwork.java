@@ -21,15 +21,6 @@ import java.util.random.RandomGenerator;
  * <p><b>Threads.</b> Any; each message arrives on the one thread that runs {@link #run}.
  */
 public final class MessageNetwork implements Network, Runnable {
-  /**
-   * What has been carried.
-   *
-   * @param sent messages that somebody sent
-   * @param received messages that arrived
-   * @param lost messages that did not, or found nobody
-   */
-  record Counts(long sent, long received, long lost) {}
-
   private record Parcel(long due, long number, Envelope message, Journal.Entry entry, int bytes)
       implements Delayed {
     @Override
@@ -249,19 +240,9 @@ public final class MessageNetwork implements Network, Runnable {
     receiver.accept(message);
   }
 
-  /** Of all messages. */
-  Counts counts() {
-    return new Counts(sent.get(), received.get(), lost.get());
-  }
-
   @Override
   public Journal journal() {
     return journal;
-  }
-
-  /** How many messages nodes and services have sent to each other. */
-  long sentBetweenNodes() {
-    return between.get();
   }
 
   /** Under Maelstrom's names. */

@@ -6,6 +6,8 @@ import static dev.balsa.raft.waiting.Waits.await;
 import static dev.balsa.raft.waiting.Waits.pause;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.balsa.raft.harness.json.Json;
 import dev.balsa.raft.harness.network.Interference.Cause;
 import java.util.Set;
@@ -46,6 +48,12 @@ class MessageNetworkTest {
     return new Envelope(from, to, Json.body("test").put("number", number));
   }
 
+  private long reported(String messages, String count) {
+    ObjectNode report = JsonNodeFactory.instance.objectNode();
+    network.report(report, 1);
+    return report.get(messages).get(count).asLong();
+  }
+
   /** Sends many between nodes, then one that is never lost, and counts those that arrive. */
   private int arrivingOf(int sent) throws InterruptedException {
     for (int i = 0; i < sent; i++) {
@@ -53,7 +61,7 @@ class MessageNetworkTest {
     }
     long copies = sent + network.interference().drainCount(Cause.DUPLICATION);
     pause(200); // so that surplus copies would show
-    await(() -> arrived.size() + network.counts().lost() >= copies);
+    await(() -> arrived.size() + reported("all", "lost-count") >= copies);
     return arrived.size();
   }
 
@@ -75,7 +83,7 @@ class MessageNetworkTest {
   @Test
   void allArriveOnce() throws Exception {
     assertThat(arrivingOf(500)).isEqualTo(500);
-    assertThat(network.sentBetweenNodes()).isEqualTo(500);
+    assertThat(reported("servers", "send-count")).isEqualTo(500);
   }
 
   @Test
@@ -118,6 +126,6 @@ class MessageNetworkTest {
   void whoIsNotThereHearsNothing() throws Exception {
     network.disconnect("n1");
     assertThat(arrivingOf(10)).isZero();
-    assertThat(network.counts().lost()).isEqualTo(10);
+    assertThat(reported("all", "lost-count")).isEqualTo(10);
   }
 }

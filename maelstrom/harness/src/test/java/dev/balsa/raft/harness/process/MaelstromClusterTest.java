@@ -61,7 +61,7 @@ class MaelstromClusterTest {
   @Test
   void aRestartedNodeGetsItsTopologyBeforeAnyBroadcast(@TempDir Path directory) throws Exception {
     MessageNetwork network = twoNodes();
-    Cluster cluster = broadcastCluster(directory, network);
+    Cluster cluster = broadcastCluster(directory, network, Duration.ofHours(1));
     try {
       startAndKillFirst(cluster);
       network.connect("c1", reply -> {});
@@ -80,13 +80,16 @@ class MaelstromClusterTest {
     }
   }
 
-  /** The slow node must forward the value, and the other one waits for it in init. */
+  /**
+   * The slow node must forward the value, and the others wait for it in init. The last one sends
+   * nothing first, so it gets the value after half of the init timeout.
+   */
   @ParameterizedTest
-  @CsvSource({"starts-slowly, n1", "needs-a-peer, n0"})
-  void aPeersRequestDuringInitIsNotLost(String trait, String reader, @TempDir Path directory)
-      throws Exception {
+  @CsvSource({"starts-slowly, n1, PT1H", "needs-a-peer, n0, PT1H", "awaits-a-peer, n0, PT16S"})
+  void aPeersRequestDuringInitIsNotLost(
+      String trait, String reader, Duration initTimeout, @TempDir Path directory) throws Exception {
     MessageNetwork network = twoNodes();
-    Cluster cluster = broadcastCluster(directory, network);
+    Cluster cluster = broadcastCluster(directory, network, initTimeout);
     try {
       startAndKillFirst(cluster);
       Path removedInInit = Files.createFile(directory.resolve("nodes/n0").resolve(trait));
@@ -110,14 +113,15 @@ class MaelstromClusterTest {
         Set.of("n0", "n1"), new Latency(0, Latency.Distribution.CONSTANT), new SplittableRandom(1));
   }
 
-  private static Cluster broadcastCluster(Path directory, MessageNetwork network) {
+  private static Cluster broadcastCluster(
+      Path directory, MessageNetwork network, Duration initTimeout) {
     String node = Path.of("src/test/resources/control-node.pl").toAbsolutePath().toString();
     return new MaelstromCluster(
         List.of(node, "broadcast", "one-hop"),
         List.of("n0", "n1"),
         directory,
         network,
-        Duration.ofHours(1)); // so that half of it never admits the peers
+        initTimeout);
   }
 
   private static void startAndKillFirst(Cluster cluster) throws Exception {
