@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.balsa.raft.contract.RecordingListener;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.netty.tls.Certificates;
+import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.HostMetrics;
 import dev.balsa.raft.node.Metric;
 import dev.balsa.raft.node.MetricVisitor;

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.balsa.raft.contract.RecordingListener;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.netty.address.NameResolver;
+import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.dns.HostNames;
 import io.netty.channel.EventLoopGroup;
@@ -79,7 +80,8 @@ class FailureReportingTest {
     NettyTransport.Builder builder =
         NettyTransport.builder()
             .bind("127.0.0.1:0")
-            .options(o -> o.resolver = new NameResolver(hosts, none, System::nanoTime))
+            .options(
+                o -> o.resolver = new NameResolver(new HostNames(hosts, none, System::nanoTime)))
             .options(o -> o.reconnect(Duration.ofMillis(5), Duration.ofMillis(20)))
             .options(options);
     NettyTransport transport =
@@ -124,9 +126,13 @@ class FailureReportingTest {
     open.push(silent);
     open.push(RawPeer.dial(one.boundAddress()));
     one.addPeer(TWO, "127.0.0.1:" + silent.getLocalPort());
-    log.await("closed the connection of an unknown peer", "no handshake within PT0.05S");
+    awaitLogged("closed the connection of an unknown peer", "no handshake within PT0.05S");
     await(() -> one.metrics().peers().get(0).failedConnects() >= 3);
     assertThat(log.lines("no connection to member " + TWO, "option handshakeTimeout")).hasSize(1);
+  }
+
+  private void awaitLogged(String... parts) {
+    await(() -> !log.lines(parts).isEmpty());
   }
 
   @Test
@@ -134,9 +140,9 @@ class FailureReportingTest {
     NettyTransport one = start(ONE, "other.test", o -> {});
     NettyTransport two = start(TWO, "node_1.test", o -> {});
     two.addPeer(ONE, at("node_1.test", one));
-    log.await("no connection to member " + ONE, "is for [other.test], not for node_1.test");
+    awaitLogged("no connection to member " + ONE, "is for [other.test], not for node_1.test");
     assertThatThrownBy(() -> two.ask(at("node_1.test", one))).hasMessageContaining("not for");
-    log.await("cannot ask node_1.test", "is for [other.test], not for node_1.test");
+    awaitLogged("cannot ask node_1.test", "is for [other.test], not for node_1.test");
     assertThat(listener.handshakes).isEmpty();
   }
 
@@ -167,7 +173,7 @@ class FailureReportingTest {
         };
     NettyTransport one = start(ONE, null, o -> {});
     start(TWO, null, o -> {}).addPeer(ONE, at("127.0.0.1", one));
-    log.await("ERROR", "an unknown peer", "NoClassDefFoundError: missing/Class");
+    awaitLogged("ERROR", "an unknown peer", "NoClassDefFoundError: missing/Class");
   }
 
   @Test
@@ -182,7 +188,10 @@ class FailureReportingTest {
         };
     NettyTransport one = start(ONE, null, o -> {});
     NettyTransport two =
-        start(TWO, null, o -> o.resolver = new NameResolver(hosts, lookup, System::nanoTime));
+        start(
+            TWO,
+            null,
+            o -> o.resolver = new NameResolver(new HostNames(hosts, lookup, System::nanoTime)));
     two.addPeer(ONE, at("mock.test", one));
     await(() -> two.isReachable(ONE));
     assertThat(log.lines("ERROR", "member " + ONE, "NoSuchMethodError: missing()")).hasSize(1);

@@ -3,8 +3,8 @@ package dev.balsa.raft.netty.support;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.netty.CapturedLog;
 import dev.balsa.raft.netty.support.LimitedLog.Kind;
+import dev.balsa.raft.node.CapturedLog;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
