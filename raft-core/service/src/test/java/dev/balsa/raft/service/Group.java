@@ -7,6 +7,7 @@ import dev.balsa.raft.contract.MemoryLogEngine;
 import dev.balsa.raft.contract.MemoryNetwork;
 import dev.balsa.raft.contract.MemoryTransport;
 import dev.balsa.raft.diagnosis.HostReport;
+import dev.balsa.raft.diagnosis.SentReports;
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.HostMetrics;
 import dev.balsa.raft.node.Members;
@@ -23,7 +24,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
@@ -275,11 +275,7 @@ final class Group {
   }
 
   /** Each member's report, as the admin tool receives it. */
-  List<HostReport> reports() throws IOException {
-    List<HostReport> reports = new ArrayList<>();
-    for (RaftNode<?> node : nodes.values()) {
-      reports.add(HostReport.decode(HostReport.of(node).encode()));
-    }
-    return reports;
+  List<HostReport> reports() {
+    return SentReports.of(nodes.values().stream().map(HostReport::of));
   }
 }

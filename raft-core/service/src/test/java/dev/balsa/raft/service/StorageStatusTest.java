@@ -4,7 +4,6 @@ package dev.balsa.raft.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.diagnosis.Diagnosis;
-import dev.balsa.raft.diagnosis.HostReport;
 import dev.balsa.raft.diagnosis.Problem;
 import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.diagnosis.Step;
@@ -49,25 +48,21 @@ class StorageStatusTest {
     return (Fragile.OnDisk) group.machines.get(id);
   }
 
-  private List<HostReport> reports() {
-    return group.nodes.values().stream().map(HostReport::of).toList();
-  }
-
   private List<Problem> problems() {
-    return Diagnosis.of(reports(), List.of()).problems();
+    return Diagnosis.of(group.reports(), List.of()).problems();
   }
 
   private Problem firstProblem() {
     group.run(Duration.ofSeconds(5));
-    assertThat(Diagnosis.toleratedFailures(reports())).isZero();
+    assertThat(Diagnosis.toleratedFailures(group.reports())).isZero();
     return problems().get(0);
   }
 
   private void assertSound(long total) {
     group.runUntil(() -> problems().isEmpty());
     group.assertTotal(total);
-    assertThat(Diagnosis.toleratedFailures(reports())).isOne();
-    assertThat(Diagnosis.notices(reports())).isEmpty();
+    assertThat(Diagnosis.toleratedFailures(group.reports())).isOne();
+    assertThat(Diagnosis.notices(group.reports())).isEmpty();
   }
 
   @Test
@@ -137,7 +132,7 @@ class StorageStatusTest {
         .returns(1000L, DiskUse::databases)
         .returns(300L, DiskUse::wals)
         .returns(2000 + (1L << 60) - 300, DiskUse::needed);
-    assertThat(Diagnosis.notices(reports()))
+    assertThat(Diagnosis.notices(group.reports()))
         .satisfiesExactly(
             line -> assertThat(line).startsWith("host 2: ").contains("enlarge the volume"),
             line -> assertThat(line).contains("a read transaction on host 2"));

@@ -4,14 +4,11 @@ package dev.balsa.raft.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.diagnosis.Diagnosis;
-import dev.balsa.raft.diagnosis.HostReport;
 import dev.balsa.raft.diagnosis.Problem;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
@@ -83,8 +80,7 @@ class TableCapacityTest {
 
   @ParameterizedTest
   @CsvSource({"100, it has reached", "50, one caller has used its 50 % share of"})
-  void keysRaiseTheAlertAndThenAProblemWhoseAdviceEndsBoth(int percent, String cause)
-      throws IOException {
+  void keysRaiseTheAlertAndThenAProblemWhoseAdviceEndsBoth(int percent, String cause) {
     limit(520 << 10, 100);
     String padding = "€".repeat(230); // few keys fill the table
     Problem problem = fill(() -> withShare(percent).proposeOnce(padding + random.nextLong(), 1L));
@@ -98,7 +94,7 @@ class TableCapacityTest {
 
   @ParameterizedTest
   @CsvSource({"100, it has reached", "50, one caller has used its 50 % share of"})
-  void sessionsDoTheSame(int percent, String cause) throws IOException {
+  void sessionsDoTheSame(int percent, String cause) {
     limit(1 << 20, 200);
     Problem problem = fill(() -> withShare(percent).openSession());
     assertThat(problem.detail()).contains(cause + " maxSessions=200");
@@ -110,7 +106,7 @@ class TableCapacityTest {
   }
 
   /** Calls until one is refused, and checks that the alert came after three quarters of them. */
-  private Problem fill(Supplier<CompletableFuture<?>> call) throws IOException {
+  private Problem fill(Supplier<CompletableFuture<?>> call) {
     int accepted = 0;
     for (; gauge("groups_session_table_filling") == 0; accepted++) {
       group.await(call.get());
@@ -145,11 +141,7 @@ class TableCapacityTest {
     return SessionOwnerTest.gauge(group.nodes.get(member).metrics(), name);
   }
 
-  private List<Problem> problems() throws IOException {
-    List<HostReport> reports = new ArrayList<>();
-    for (var node : group.nodes.values()) {
-      reports.add(HostReport.decode(HostReport.of(node).encode()));
-    }
-    return Diagnosis.of(reports, List.of()).problems();
+  private List<Problem> problems() {
+    return Diagnosis.of(group.reports(), List.of()).problems();
   }
 }

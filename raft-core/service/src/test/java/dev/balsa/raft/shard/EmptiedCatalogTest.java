@@ -4,8 +4,6 @@ package dev.balsa.raft.shard;
 import static dev.balsa.raft.shard.Hosts.SHARD;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.diagnosis.Diagnosis;
-import dev.balsa.raft.diagnosis.HostReport;
 import dev.balsa.raft.diagnosis.Problem;
 import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.diagnosis.Step;
@@ -17,11 +15,6 @@ import org.junit.jupiter.api.Test;
 /** The hosts that lose their disks hold all replicas of a shard, and the catalog's quorum. */
 class EmptiedCatalogTest {
   private final Hosts hosts = new Hosts();
-
-  private List<Problem> problems() {
-    var reports = hosts.running.keySet().stream().map(id -> HostReport.of(hosts.on(id))).toList();
-    return Diagnosis.of(reports, List.of()).problems();
-  }
 
   @Test
   void statusNamesTheCatalogFirstAndTheLostShardAfterItsRecovery() {
@@ -37,7 +30,7 @@ class EmptiedCatalogTest {
     }
     hosts.startAll();
 
-    assertThat(problems())
+    assertThat(hosts.problems())
         .singleElement()
         .returns(ProblemKind.EMPTIED_HOSTS, Problem::kind)
         .returns(List.of(Shards.CATALOG_GROUP), Problem::groups)
@@ -49,7 +42,7 @@ class EmptiedCatalogTest {
     hosts.await(survivor.recover(hosts.await(survivor.planRecovery(Shards.CATALOG_GROUP, 0))));
     hosts.run(10_000);
 
-    assertThat(problems())
+    assertThat(hosts.problems())
         .filteredOn(problem -> problem.kind().severity() == ProblemKind.Severity.CRITICAL)
         .singleElement()
         .returns(ProblemKind.SHARD_LOST, Problem::kind)

@@ -8,7 +8,9 @@ import dev.balsa.raft.contract.MemoryNetwork;
 import dev.balsa.raft.contract.MemoryTransport;
 import dev.balsa.raft.diagnosis.Diagnosis;
 import dev.balsa.raft.diagnosis.HostReport;
+import dev.balsa.raft.diagnosis.Problem;
 import dev.balsa.raft.diagnosis.ProblemKind;
+import dev.balsa.raft.diagnosis.SentReports;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.Members;
@@ -151,11 +153,19 @@ final class Hosts {
     transports.get(from).connectTo(to);
   }
 
+  /** Each running host's report, as the admin tool receives it. */
+  List<HostReport> reports() {
+    return SentReports.of(running.keySet().stream().map(id -> HostReport.of(on(id))));
+  }
+
+  List<Problem> problems() {
+    return Diagnosis.of(reports(), List.of()).problems();
+  }
+
   /** The groups that the diagnosis says have too few replicas. */
   List<Long> tooSmall() {
     run(1_000);
-    List<HostReport> reports = running.keySet().stream().map(id -> HostReport.of(on(id))).toList();
-    return Diagnosis.of(reports, List.of()).problems().stream()
+    return problems().stream()
         .filter(problem -> problem.kind() == ProblemKind.TOO_FEW_REPLICAS)
         .flatMap(problem -> problem.groups().stream())
         .toList();

@@ -8,8 +8,6 @@ import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.backup.RestoreOptions;
-import dev.balsa.raft.diagnosis.Diagnosis;
-import dev.balsa.raft.diagnosis.HostReport;
 import dev.balsa.raft.diagnosis.Problem;
 import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.diagnosis.Step;
@@ -201,7 +199,7 @@ class ReplacedHistoryTest {
         .returns(
             "the shard was deleted, so no leader can compare this copy with its log",
             UnexpectedReplica::reason);
-    assertThat(problems())
+    assertThat(hosts.problems())
         .singleElement()
         .returns(ProblemKind.UNEXPECTED_REPLICA, Problem::kind)
         .returns(List.of(5L), Problem::hosts)
@@ -210,11 +208,6 @@ class ReplacedHistoryTest {
     hosts.await(hosts.on(3).discardReplica(SHARD, 5));
     hosts.run(3_000);
     assertThat(hosts.running.get(5L).storedGroups()).doesNotContain(SHARD);
-    assertThat(problems()).isEmpty();
-  }
-
-  private List<Problem> problems() {
-    var reports = hosts.running.keySet().stream().map(id -> HostReport.of(hosts.on(id))).toList();
-    return Diagnosis.of(reports, List.of()).problems();
+    assertThat(hosts.problems()).isEmpty();
   }
 }

@@ -12,8 +12,6 @@ import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.backup.RestoreOptions;
 import dev.balsa.raft.backup.RestoreResult;
 import dev.balsa.raft.contract.MemoryLogEngine;
-import dev.balsa.raft.diagnosis.Diagnosis;
-import dev.balsa.raft.diagnosis.HostReport;
 import dev.balsa.raft.diagnosis.Problem;
 import dev.balsa.raft.diagnosis.Step;
 import dev.balsa.raft.model.Founding;
@@ -112,11 +110,6 @@ class ShardBackupTest {
     return hosts.await(hosts.on(host).client(SHARD).proposeOnce(key, new Leases.Add(1))).value();
   }
 
-  private List<Problem> problems() {
-    var reports = hosts.running.keySet().stream().map(id -> HostReport.of(hosts.on(id))).toList();
-    return Diagnosis.of(reports, List.of()).problems();
-  }
-
   @Test
   void theAdviceToRestoreTheClusterEndsTheLossOfAllDisks() throws IOException {
     hosts.begin();
@@ -128,14 +121,14 @@ class ShardBackupTest {
     hosts.disks.put(4L, TestCluster.disk(4, 999));
     hosts.start(4);
     hosts.run(10_000);
-    assertThat(problems())
+    assertThat(hosts.problems())
         .flatMap(Problem::alternatives)
         .singleElement()
         .returns(Step.Action.RESTORE_CLUSTER, Step::action)
         .returns("all writes since the backup are lost", Step::loss);
 
     restore(backup, 1, 2, 3, 4);
-    assertThat(problems()).isEmpty();
+    assertThat(hosts.problems()).isEmpty();
     hosts.assertPlaced(5, List.of(1L, 2L, 3L));
   }
 
@@ -757,7 +750,7 @@ class ShardBackupTest {
     hosts.await(hosts.on(4).restore(8, backup, Set.of()));
     hosts.run(10_000);
 
-    assertThat(problems())
+    assertThat(hosts.problems())
         .map(problem -> problem.next().text())
         .contains("balsa-admin discard 8 --host 3");
     hosts.await(hosts.on(1).discardReplica(8, 3));

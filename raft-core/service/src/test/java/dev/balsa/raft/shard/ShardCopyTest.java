@@ -9,7 +9,6 @@ import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.diagnosis.Diagnosis;
-import dev.balsa.raft.diagnosis.HostReport;
 import dev.balsa.raft.diagnosis.Problem;
 import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.model.Founding;
@@ -232,22 +231,6 @@ class ShardCopyTest {
     assertTotal(5);
   }
 
-  private List<HostReport> reports() {
-    return hosts.running.keySet().stream().map(id -> sent(HostReport.of(hosts.on(id)))).toList();
-  }
-
-  private static HostReport sent(HostReport report) {
-    try {
-      return HostReport.decode(report.encode());
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  private List<Problem> problems() {
-    return Diagnosis.of(reports(), List.of()).problems();
-  }
-
   private void connectAll() {
     for (long from : hosts.running.keySet()) {
       hosts.running.keySet().stream()
@@ -266,7 +249,7 @@ class ShardCopyTest {
     try (CapturedLog log = new CapturedLog()) {
       hosts.runUntil(
           () -> {
-            problems().forEach(problem -> seen.add(problem.kind()));
+            hosts.problems().forEach(problem -> seen.add(problem.kind()));
             return call.isDone();
           });
       assertThat(log.text()).doesNotContain("WARN");
@@ -276,7 +259,7 @@ class ShardCopyTest {
         .contains(ProblemKind.COPYING)
         .allMatch(kind -> kind.severity() == ProblemKind.Severity.NOTICE);
     hosts.run(2_000);
-    assertThat(problems()).isEmpty();
+    assertThat(hosts.problems()).isEmpty();
   }
 
   private void interruptCopy(long host, Backup backup) {
@@ -297,24 +280,24 @@ class ShardCopyTest {
       hosts.run(20_000);
       assertThat(log.text()).doesNotContain("WARN");
     }
-    assertThat(problems())
+    assertThat(hosts.problems())
         .singleElement()
         .returns(ProblemKind.COPYING, Problem::kind)
         .returns(List.of(), Problem::alternatives)
         .extracting(problem -> problem.next().text())
         .isEqualTo(
             "if no tool is running, repeat 'balsa-admin create 8 --from SOURCE' for hosts 2, 3 and 4");
-    assertThat(Diagnosis.toleratedFailures(reports())).isOne();
+    assertThat(Diagnosis.toleratedFailures(hosts.reports())).isOne();
 
     passMinutes(4);
-    assertThat(problems()).map(Problem::kind).containsExactly(ProblemKind.COPYING);
+    assertThat(hosts.problems()).map(Problem::kind).containsExactly(ProblemKind.COPYING);
     passMinutes(1);
-    assertThat(problems()).map(Problem::kind).containsExactly(ProblemKind.COPY_STALLED);
+    assertThat(hosts.problems()).map(Problem::kind).containsExactly(ProblemKind.COPY_STALLED);
     assertThat(ProblemKind.COPY_STALLED.severity()).isEqualTo(ProblemKind.Severity.WARNING);
 
     interruptCopy(4, backup);
     assertThat(hosts.on(1).unfinishedCopies().get(COPY)).isLessThan(Duration.ofMinutes(1));
-    assertThat(problems()).map(Problem::kind).containsExactly(ProblemKind.COPYING);
+    assertThat(hosts.problems()).map(Problem::kind).containsExactly(ProblemKind.COPYING);
     hosts.await(hosts.on(1).delete(COPY));
     assertThat(hosts.on(1).unfinishedCopies()).isEmpty();
   }
@@ -344,11 +327,11 @@ class ShardCopyTest {
     Backup own = backUp(4, COPY);
     hosts.replaceDisk(4);
     connectAll();
-    assertThat(problems()).map(Problem::kind).containsExactly(ProblemKind.SHARD_LOST);
+    assertThat(hosts.problems()).map(Problem::kind).containsExactly(ProblemKind.SHARD_LOST);
 
     var unused = hosts.on(4).restore(COPY, own, Set.of());
     hosts.runUntil(this::isAnnounced);
-    assertThat(problems()).map(Problem::kind).containsExactly(ProblemKind.SHARD_LOST);
+    assertThat(hosts.problems()).map(Problem::kind).containsExactly(ProblemKind.SHARD_LOST);
     assertThat(hosts.on(1).unfinishedCopies()).isEmpty();
   }
 

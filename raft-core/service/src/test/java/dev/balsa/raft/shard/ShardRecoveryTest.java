@@ -3,8 +3,6 @@ package dev.balsa.raft.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.diagnosis.Diagnosis;
-import dev.balsa.raft.diagnosis.HostReport;
 import dev.balsa.raft.diagnosis.Problem;
 import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.model.Founding;
@@ -305,8 +303,7 @@ class ShardRecoveryTest {
   }
 
   private List<Problem> repairs() {
-    var reports = hosts.running.keySet().stream().map(id -> HostReport.of(hosts.on(id))).toList();
-    return Diagnosis.of(reports, List.of()).problems().stream()
+    return hosts.problems().stream()
         .filter(problem -> problem.kind() == ProblemKind.REPAIRING)
         .toList();
   }

@@ -6,12 +6,9 @@ import static dev.balsa.raft.shard.Hosts.SHARD;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.diagnosis.Diagnosis;
-import dev.balsa.raft.diagnosis.HostReport;
 import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.diagnosis.Step;
 import dev.balsa.raft.placement.Zones;
-import java.io.IOException;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -44,14 +41,6 @@ class ShardZonesTest {
     return hosts.await(hosts.on(1).info(SHARD)).replicas();
   }
 
-  private List<HostReport> reports() throws IOException {
-    List<HostReport> reports = new ArrayList<>();
-    for (long id : hosts.running.keySet()) {
-      reports.add(HostReport.decode(HostReport.of(hosts.on(id)).encode()));
-    }
-    return reports;
-  }
-
   @ParameterizedTest
   @ValueSource(strings = {"abcac", "abc-c", "abcb-", "abcad"})
   @Tag("slow")
@@ -76,27 +65,27 @@ class ShardZonesTest {
   }
 
   @Test
-  void aLostZoneIsDrainedIntoTheOthersWithANotice() throws IOException {
+  void aLostZoneIsDrainedIntoTheOthersWithANotice() {
     begin("abcac");
-    assertThat(Diagnosis.criticalZones(reports())).hasValue(List.of());
-    assertThat(Diagnosis.notices(reports())).isEmpty();
+    assertThat(Diagnosis.criticalZones(hosts.reports())).hasValue(List.of());
+    assertThat(Diagnosis.notices(hosts.reports())).isEmpty();
     hosts.crash(3);
     hosts.crash(5);
     hosts.run(5_000);
     hosts.await(hosts.on(1).drain(3));
     assertThat(replicas()).containsExactly(1L, 2L, 4L);
     hosts.startAll();
-    assertThat(Diagnosis.of(reports(), List.of()).problems()).isEmpty();
-    assertThat(Diagnosis.criticalZones(reports())).hasValue(List.of("a"));
-    assertThat(Diagnosis.notices(reports()))
+    assertThat(hosts.problems()).isEmpty();
+    assertThat(Diagnosis.criticalZones(hosts.reports())).hasValue(List.of("a"));
+    assertThat(Diagnosis.notices(hosts.reports()))
         .containsExactly("the loss of zone a would stop group 7; run 'balsa-admin rebalance'");
   }
 
   @Test
-  void namesTheResizeIfNoMoveCanHelp() throws IOException {
+  void namesTheResizeIfNoMoveCanHelp() {
     begin("abca");
     hosts.await(hosts.on(1).create(8, Set.of(1L, 2L, 3L, 4L)));
-    assertThat(Diagnosis.notices(reports()))
+    assertThat(Diagnosis.notices(hosts.reports()))
         .containsExactly(
             "the loss of zone a would stop group 8; run 'balsa-admin resize 8 --hosts 1,2,3'");
   }
@@ -136,12 +125,15 @@ class ShardZonesTest {
   }
 
   @Test
-  void aVoterWithoutAZoneEndsTheClaim() throws IOException {
+  void aVoterWithoutAZoneEndsTheClaim() {
     begin("abc-");
-    assertThat(Diagnosis.criticalZones(reports())).hasValue(List.of());
+    assertThat(Diagnosis.criticalZones(hosts.reports())).hasValue(List.of());
     hosts.await(hosts.on(1).move(SHARD, 3, 4));
-    assertThat(Diagnosis.criticalZones(reports())).isEmpty();
-    assertThat(Diagnosis.notices(reports())).singleElement().asString().contains("for host 4");
+    assertThat(Diagnosis.criticalZones(hosts.reports())).isEmpty();
+    assertThat(Diagnosis.notices(hosts.reports()))
+        .singleElement()
+        .asString()
+        .contains("for host 4");
   }
 
   @Test
@@ -154,15 +146,14 @@ class ShardZonesTest {
           if (!seen.add(hosts.running.get(1L).find(SHARD).orElseThrow().status().membership())) {
             return move.isDone();
           }
-          var reports = hosts.running.keySet().stream().map(id -> HostReport.of(hosts.on(id)));
-          assertThat(Diagnosis.notices(reports.toList())).isEmpty();
+          assertThat(Diagnosis.notices(hosts.reports())).isEmpty();
           return move.isDone();
         });
     assertThat(replicas()).containsExactly(1L, 2L, 4L);
   }
 
   @Test
-  void theAdviceAfterARecoverySpreadsTheShard() throws IOException {
+  void theAdviceAfterARecoverySpreadsTheShard() {
     begin("abcaaa");
     hosts.await(hosts.on(1).move(SHARD, 2, 4));
     hosts.await(hosts.on(1).move(SHARD, 3, 5));
@@ -171,7 +162,7 @@ class ShardZonesTest {
     hosts.run(5_000);
     hosts.await(hosts.on(1).recover(hosts.await(hosts.on(1).planRecovery(SHARD, 1))));
     hosts.run(3_000);
-    assertThat(Diagnosis.of(reports(), List.of()).problems())
+    assertThat(hosts.problems())
         .filteredOn(problem -> problem.kind() == ProblemKind.TOO_FEW_REPLICAS)
         .extracting(problem -> problem.next())
         .extracting(Step::text)

@@ -119,13 +119,7 @@ class SupersededReplicasTest {
     crash(2, 3);
     start(1, 2, 3, 4);
     hosts.run(10_000);
-    return problems();
-  }
-
-  private List<Problem> problems() {
-    List<HostReport> reports =
-        hosts.running.keySet().stream().map(id -> HostReport.of(hosts.on(id))).toList();
-    return Diagnosis.of(reports, List.of()).problems();
+    return hosts.problems();
   }
 
   @Test
@@ -144,13 +138,13 @@ class SupersededReplicasTest {
 
     hosts.await(hosts.on(1).reinstateReplica(SHARD, 2));
     for (int i = 0; i < 30; i++) {
-      assertThat(problems())
+      assertThat(hosts.problems())
           .flatMap(Problem::alternatives)
           .noneMatch(step -> step.action() == Step.Action.REINSTATE_LOGS);
       hosts.run(500);
     }
     assertThat(hosts.propose(2, new Leases.Add(1))).isEqualTo(36);
-    assertThat(problems())
+    assertThat(hosts.problems())
         .map(each -> each.kind().severity())
         .doesNotContain(ProblemKind.Severity.CRITICAL);
   }
@@ -181,7 +175,7 @@ class SupersededReplicasTest {
     hosts.propose(2, new Leases.Add(6));
     start(1);
     hosts.run(10_000);
-    assertThat(problems())
+    assertThat(hosts.problems())
         .flatMap(Problem::alternatives)
         .map(Step::text)
         .containsExactly("balsa-admin replace 2 --group 7", "balsa-admin replace 3 --group 7");
