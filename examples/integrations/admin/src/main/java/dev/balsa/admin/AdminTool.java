@@ -108,10 +108,6 @@ public final class AdminTool {
             arguments));
   }
 
-  static int run(BufferedReader in, PrintWriter out, PrintWriter err, String... arguments) {
-    return run(new Terminal(in, out, err, Streams.NONE), arguments);
-  }
-
   static int run(Terminal terminal, String... arguments) {
     AdminTool tool = new AdminTool(terminal);
     try {

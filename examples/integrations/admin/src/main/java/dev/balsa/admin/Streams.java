@@ -10,9 +10,6 @@ import org.jspecify.annotations.NullMarked;
 /** The standard streams as bytes, and which of them are terminals. */
 @NullMarked
 record Streams(InputStream in, OutputStream out, boolean isOutTerminal, boolean isErrTerminal) {
-  static final Streams NONE =
-      new Streams(InputStream.nullInputStream(), OutputStream.nullOutputStream(), false, false);
-
   /** Java cannot test a single stream, so the script lists the descriptors that are terminals. */
   static Streams standard() {
     String terminals = System.getProperty("balsa.admin.terminals", "");

@@ -35,8 +35,6 @@ import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
-import java.io.BufferedReader;
-import java.io.PrintWriter;
 import java.io.StringReader;
 import java.io.StringWriter;
 import java.net.InetAddress;
@@ -80,10 +78,10 @@ class AdminToolTest {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
     int actual =
-        AdminTool.run(
-            new BufferedReader(new StringReader(input)),
-            new PrintWriter(out),
-            new PrintWriter(err),
+        Invocation.run(
+            new StringReader(input),
+            out,
+            err,
             Stream.concat(options.stream(), Stream.of(command.split(" ", -1)))
                 .toArray(String[]::new));
     errors = err.toString();
@@ -482,7 +480,7 @@ class AdminToolTest {
   @Test
   void progressShowsEachPhaseOfAMoveOnce() {
     StringWriter err = new StringWriter();
-    Terminal terminal = new Terminal(null, null, new PrintWriter(err), Streams.NONE);
+    Terminal terminal = Invocation.terminal(new StringReader(""), new StringWriter(), err);
     var shard = ShardReport.newBuilder().setId(7).setFrom(1).setTo(4).setPhase("JOINING");
     terminal.progress(shard.build());
     terminal.progress(shard.build());

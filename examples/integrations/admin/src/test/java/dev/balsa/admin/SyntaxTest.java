@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.remote.Authorizer;
 import dev.balsa.remote.TestCluster;
-import java.io.BufferedReader;
-import java.io.PrintWriter;
 import java.io.StringReader;
 import java.io.StringWriter;
 import java.nio.file.Path;
@@ -39,9 +37,8 @@ class SyntaxTest {
 
   private static String run(int status, String input, String command) {
     StringWriter text = new StringWriter();
-    PrintWriter out = new PrintWriter(text);
     String[] arguments = command.replace("@", CLUSTER.host(1).address).split("\\|", -1);
-    assertThat(AdminTool.run(new BufferedReader(new StringReader(input)), out, out, arguments))
+    assertThat(Invocation.run(new StringReader(input), text, text, arguments))
         .as("%s: %s", command, text)
         .isEqualTo(status);
     return text.toString();

@@ -11,8 +11,6 @@ import dev.balsa.remote.Authorizer;
 import dev.balsa.remote.RemoteServer;
 import dev.balsa.remote.TestCa;
 import dev.balsa.remote.TestCluster;
-import java.io.BufferedReader;
-import java.io.PrintWriter;
 import java.io.StringReader;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -78,8 +76,7 @@ class UnusableCertificateTest {
     awaitAsserted(
         () -> {
           StringWriter printed = new StringWriter();
-          PrintWriter out = new PrintWriter(printed);
-          int exit = AdminTool.run(new BufferedReader(new StringReader("")), out, out, status);
+          int exit = Invocation.run(new StringReader(""), printed, printed, status);
           assertThat(printed.toString()).contains(text);
           assertThat(exit).isEqualTo(value);
           assertThat(metric(server, "certificates_expiring")).isEqualTo(value);

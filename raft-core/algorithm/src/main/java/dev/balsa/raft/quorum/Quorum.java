@@ -20,14 +20,10 @@ public final class Quorum {
   private final MajorityConfig incoming;
   private final MajorityConfig outgoing;
 
-  private Quorum(IdSet incoming, IdSet outgoing) {
+  /** The quorums of these halves; {@code outgoing} is empty unless joint. */
+  Quorum(IdSet incoming, IdSet outgoing) {
     this.incoming = new MajorityConfig(incoming);
     this.outgoing = outgoing.isEmpty() ? MajorityConfig.NOBODY : new MajorityConfig(outgoing);
-  }
-
-  /** The quorums of these halves; {@code outgoing} is empty unless joint. */
-  public static Quorum of(IdSet incoming, IdSet outgoing) {
-    return new Quorum(incoming, outgoing);
   }
 
   /** The quorums of this configuration. */

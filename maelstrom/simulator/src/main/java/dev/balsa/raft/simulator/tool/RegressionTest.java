@@ -15,10 +15,6 @@ import java.util.stream.Collectors;
  * @param firstLevel the feature level at which the hosts start
  */
 record RegressionTest(Subject subject, String property, int firstLevel) {
-  RegressionTest(Subject subject, String property) {
-    this(subject, property, subject.faults().firstFeatureLevel());
-  }
-
   private String levelCall() {
     return firstLevel < RaftHost.supportedFeatureLevel()
         ? ".fromFeatureLevel(" + firstLevel + ")"

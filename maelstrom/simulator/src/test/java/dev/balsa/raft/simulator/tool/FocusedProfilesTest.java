@@ -80,10 +80,8 @@ class FocusedProfilesTest {
   void aMinimizedScheduleKeepsItsFocus() {
     Faults sleep = Profile.named("sleep").faults();
     assertThat(sleep.only().focus()).isEqualTo("sleep");
-    assertThat(
-            new RegressionTest(
-                    new Subject(Profile.named("sleep"), 7, Duration.ofMinutes(1), null), "Liveness")
-                .source(List.of()))
+    Subject subject = new Subject(Profile.named("sleep"), 7, Duration.ofMinutes(1), null);
+    assertThat(new RegressionTest(subject, "Liveness", sleep.firstFeatureLevel()).source(List.of()))
         .contains(".focusedOn(\"sleep\");");
   }
 

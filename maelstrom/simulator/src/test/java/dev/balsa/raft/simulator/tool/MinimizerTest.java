@@ -51,7 +51,7 @@ class MinimizerTest {
   }
 
   private static RegressionTest testOf(String profile) {
-    return new RegressionTest(
-        new Subject(Profile.named(profile), 7, Duration.ofMinutes(1), null), "Durability");
+    Subject subject = new Subject(Profile.named(profile), 7, Duration.ofMinutes(1), null);
+    return new RegressionTest(subject, "Durability", subject.faults().firstFeatureLevel());
   }
 }
