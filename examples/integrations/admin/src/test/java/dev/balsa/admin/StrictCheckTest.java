@@ -9,8 +9,7 @@ import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
-import dev.balsa.raft.service.Codec;
-import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.service.SumMachine;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
@@ -33,31 +32,8 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Timeout(300)
 @Execution(ExecutionMode.CONCURRENT)
 class StrictCheckTest {
-  private static final class Value extends TypedStateMachine<Long, Long, Long> {
-    volatile long value;
-
-    Value() {
-      super(Codec.LONG, Codec.LONG, Codec.LONG);
-    }
-
-    @Override
-    protected Long apply(Long command, long index) {
-      value = command;
-      return command;
-    }
-
-    @Override
-    protected Long state() {
-      return value;
-    }
-
-    @Override
-    protected void restoreState(Long state) {
-      value = state;
-    }
-  }
-
-  private final List<Value> machines = List.of(new Value(), new Value(), new Value());
+  private final List<SumMachine> machines =
+      List.of(new SumMachine(), new SumMachine(), new SumMachine());
   private final List<RaftNode<Applied<Long>>> nodes = new ArrayList<>();
   private final List<RemoteServer> servers = new ArrayList<>();
   private final List<String> endpoints = new ArrayList<>();
@@ -85,7 +61,7 @@ class StrictCheckTest {
                   TestCluster.PROTOCOL,
                   nodes.get(i),
                   machines.get(i),
-                  (machine, query) -> machine.value)
+                  (machine, query) -> machine.total)
               .authorizer(Authorizer.ALLOW_ALL)
               .bind(endpoints.get(i))
               .start());
@@ -109,8 +85,8 @@ class StrictCheckTest {
     start(directory);
     // On a busy machine, a member can miss a check.
     awaitAsserted(() -> admin("check --strict").exits(0));
-    machines.get(1).value = 1;
-    machines.get(2).value = 2;
+    machines.get(1).total = 1;
+    machines.get(2).total = 2;
     awaitAsserted(
         () -> {
           admin("check").exits(0);
@@ -123,7 +99,7 @@ class StrictCheckTest {
           assertThat(json.err()).contains("state() differs");
         });
 
-    machines.get(1).value = 0;
+    machines.get(1).total = 0;
     nodes.get(2).close();
     servers.get(2).close();
     awaitAsserted(

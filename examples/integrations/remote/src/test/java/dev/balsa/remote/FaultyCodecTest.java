@@ -9,7 +9,7 @@ import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
-import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.service.SumMachine;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
@@ -25,29 +25,10 @@ class FaultyCodecTest extends RemoteFixture {
           (value, out) -> out.write(Codec.LONG.encode(value), 0, value < 0 ? 4 : Long.BYTES),
           Codec.LONG::read);
 
-  static class Echo extends TypedStateMachine<Long, Long, Long> {
-    Echo() {
-      super(FAULTY, Codec.LONG, Codec.LONG);
-    }
-
-    @Override
-    protected Long apply(Long command, long index) {
-      return command;
-    }
-
-    @Override
-    protected Long state() {
-      return 0L;
-    }
-
-    @Override
-    protected void restoreState(Long state) {}
-  }
-
   @Test
   void aCommandThatTheServersCodecWritesWronglyNeverEntersTheLog() throws Exception {
     String address = FreePorts.address();
-    Echo machine = new Echo();
+    SumMachine machine = new SumMachine(FAULTY);
     var node =
         closing(
             RaftNode.<Applied<Long>>builder()
@@ -59,7 +40,7 @@ class FaultyCodecTest extends RemoteFixture {
                 .start());
     awaitSettled(node);
     var protocol = new Protocol<>(FAULTY, Codec.LONG, Codec.STRING, Codec.LONG);
-    var server = closing(RemoteServer.of(protocol, node, machine, (echo, query) -> 0L).start());
+    var server = closing(RemoteServer.of(protocol, node, machine, (sum, query) -> 0L).start());
     var client = client(server.address());
 
     assertRefused(client.propose(-1L), "cannot decode what it encoded");

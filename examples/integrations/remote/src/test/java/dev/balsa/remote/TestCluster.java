@@ -14,7 +14,7 @@ import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Checked;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.RejectedException;
-import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.service.SumMachine;
 import dev.balsa.raft.service.Versioned;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.testkit.FreePorts;
@@ -34,14 +34,8 @@ public final class TestCluster implements AutoCloseable {
   public static final Protocol<Long, Long, String, Long> PROTOCOL =
       new Protocol<>(Codec.LONG, Codec.LONG, Codec.STRING, Codec.LONG);
 
-  public static class Total extends TypedStateMachine<Long, Long, Long>
-      implements Versioned, Checked {
-    public volatile long total;
+  public static class Total extends SumMachine implements Versioned, Checked {
     public volatile Runnable onApply = () -> {};
-
-    public Total() {
-      super(Codec.LONG, Codec.LONG, Codec.LONG);
-    }
 
     @Override
     protected Long apply(Long amount, long index) {
@@ -64,19 +58,9 @@ public final class TestCluster implements AutoCloseable {
     }
 
     @Override
-    protected Long state() {
-      return total;
-    }
-
-    @Override
     public Snapshot canonicalState() {
       byte[] state = Codec.LONG.encode(total);
       return out -> out.write(state);
-    }
-
-    @Override
-    protected void restoreState(Long state) {
-      total = state;
     }
 
     @Override

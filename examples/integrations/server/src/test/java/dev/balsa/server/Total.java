@@ -34,7 +34,6 @@ class Total extends SumMachine {
     if (amount == ENDS_HOST) {
       throw new InternalError("injected");
     }
-    total += amount;
-    return total;
+    return super.apply(amount, index);
   }
 }

@@ -49,8 +49,7 @@ abstract class Applications {
       if (amount == FATAL) {
         throw new InternalError("injected");
       }
-      total += amount;
-      return total;
+      return super.apply(amount, index);
     }
   }
 

@@ -40,9 +40,9 @@ final class Fragile {
 
     @Override
     protected Long apply(Long amount, long index) {
-      total += amount;
+      Long sum = super.apply(amount, index);
       check(amount, isFixed);
-      return total;
+      return sum;
     }
   }
 

@@ -11,35 +11,15 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class SlowFollowerTest {
-  private final class Machine extends TypedStateMachine<Long, Long, Long> implements Total {
+  private final class Machine extends SumMachine implements Total {
     boolean isSlow;
-    long commands;
-
-    Machine() {
-      super(Codec.LONG, Codec.LONG, Codec.LONG);
-    }
 
     @Override
     protected Long apply(Long command, long index) {
       if (isSlow) {
         group.tickOnly();
       }
-      return ++commands;
-    }
-
-    @Override
-    public long total() {
-      return commands;
-    }
-
-    @Override
-    protected Long state() {
-      return commands;
-    }
-
-    @Override
-    protected void restoreState(Long state) {
-      commands = state;
+      return super.apply(1L, index);
     }
   }
 
@@ -86,6 +66,6 @@ class SlowFollowerTest {
 
   private static End endOf(Machine machine, Throwable failure) {
     RaftException cause = RaftException.from(failure);
-    return new End(machine.commands, cause.mayHaveEffect(), cause.isRetryable());
+    return new End(machine.total, cause.mayHaveEffect(), cause.isRetryable());
   }
 }

@@ -29,15 +29,12 @@ final class SlowGroup implements AutoCloseable {
   int version = 1;
 
   /** A command is the milliseconds that it takes, and its result the number of commands so far. */
-  static final class Machine extends TypedStateMachine<Long, Long, Long>
-      implements Total, Versioned {
+  static final class Machine extends SumMachine implements Total, Versioned {
     int slowdown = 1;
     long restoreMillis;
     private final int version;
-    private long count;
 
     Machine(int version) {
-      super(Codec.LONG, Codec.LONG, Codec.LONG);
       this.version = version;
     }
 
@@ -52,25 +49,15 @@ final class SlowGroup implements AutoCloseable {
     }
 
     @Override
-    public long total() {
-      return count;
-    }
-
-    @Override
     protected Long apply(Long millis, long index) {
       spend(millis * slowdown);
-      return ++count;
-    }
-
-    @Override
-    protected Long state() {
-      return count;
+      return super.apply(1L, index);
     }
 
     @Override
     protected void restoreState(Long state) {
       spend(restoreMillis);
-      count = state;
+      super.restoreState(state);
     }
   }
 

@@ -3,10 +3,14 @@ package dev.balsa.raft.service;
 
 /** Adds up its commands. A test overrides the method whose behavior it needs to change. */
 public class SumMachine extends TypedStateMachine<Long, Long, Long> {
-  public long total;
+  public volatile long total;
 
   public SumMachine() {
-    super(Codec.LONG, Codec.LONG, Codec.LONG);
+    this(Codec.LONG);
+  }
+
+  public SumMachine(Codec<Long> commands) {
+    super(commands, Codec.LONG, Codec.LONG);
   }
 
   public long total() {
@@ -15,8 +19,9 @@ public class SumMachine extends TypedStateMachine<Long, Long, Long> {
 
   @Override
   protected Long apply(Long amount, long index) {
-    total += amount;
-    return total;
+    long sum = total + amount;
+    total = sum;
+    return sum;
   }
 
   @Override

@@ -7,11 +7,11 @@ import dev.balsa.examples.counter.manual.LeaseMachines.Acquire;
 import dev.balsa.examples.counter.manual.LeaseMachines.Leases;
 import dev.balsa.examples.counter.manual.LeaseMachines.NewLeases;
 import dev.balsa.examples.counter.manual.LeaseMachines.Release;
-import dev.balsa.examples.counter.manual.TypedExamplesTest.Total;
 import dev.balsa.raft.checker.Model;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.RejectedException;
+import dev.balsa.raft.service.SumMachine;
 import dev.balsa.raft.service.TypedStateMachine;
 import dev.balsa.raft.simulator.Call;
 import dev.balsa.raft.simulator.Chance;
@@ -119,14 +119,16 @@ class SimulatedPagesTest {
   }
 
   /** The machine of the pages on typed commands and Spring Boot. */
-  private static final class TotalService implements Service<Total, Applied<Long>, Long, Long> {
+  private static final class TotalService
+      implements Service<SumMachine, Applied<Long>, Long, Long> {
     @Override
-    public Total machine() {
-      return new Total();
+    public SumMachine machine() {
+      return new SumMachine();
     }
 
     @Override
-    public Call<Total, Applied<Long>, Long, Long> call(Chance chance, long client, long sequence) {
+    public Call<SumMachine, Applied<Long>, Long, Long> call(
+        Chance chance, long client, long sequence) {
       long amount = chance.between(1, 1_000);
       return chance.oneIn(2)
           ? Call.inSession(amount, Codec.LONG, amount, total -> total)

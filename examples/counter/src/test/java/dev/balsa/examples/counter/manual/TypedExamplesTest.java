@@ -10,8 +10,8 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Session;
+import dev.balsa.raft.service.SumMachine;
 import dev.balsa.raft.service.TypedClient;
-import dev.balsa.raft.service.TypedStateMachine;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
@@ -35,30 +35,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Tag("slow")
 @Execution(ExecutionMode.CONCURRENT)
 class TypedExamplesTest {
-  static final class Total extends TypedStateMachine<Long, Long, Long> {
-    private long total;
-
-    Total() {
-      super(Codec.LONG, Codec.LONG, Codec.LONG); // commands, results, state
-    }
-
-    @Override
-    protected Long apply(Long amount, long index) {
-      total += amount;
-      return total;
-    }
-
-    @Override
-    protected Long state() {
-      return total;
-    }
-
-    @Override
-    protected void restoreState(Long state) {
-      total = state;
-    }
-  }
-
   @TempDir Path root;
   private final List<String> addresses = new ArrayList<>();
   private final List<RaftNode<Applied<Long>>> nodes = new CopyOnWriteArrayList<>();
@@ -126,7 +102,7 @@ class TypedExamplesTest {
               .self(id)
               .storage(Wal.in(WalConfig.of(root.resolve("member" + id)).withSegmentBytes(1 << 20)))
               .transport(NettyTransport.builder().bind(addresses.get(id - 1)).build())
-              .stateMachine(new Total())
+              .stateMachine(new SumMachine())
               .bootstrap(members, "total")
               .start());
     }

@@ -11,8 +11,7 @@ import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
-import dev.balsa.raft.service.Codec;
-import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.service.SumMachine;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.server.BalsaServer;
@@ -57,12 +56,10 @@ class BackupAgentTest {
   private long startEpochMillis = Instant.now().toEpochMilli();
   private ToLongFunction<Path> freeBytes = BackupSpace::usableBytes;
 
-  private static final class Sum extends TypedStateMachine<Long, Long, Long> {
-    long sum;
+  private static final class Sum extends SumMachine {
     volatile long error;
 
     Sum() {
-      super(Codec.LONG, Codec.LONG, Codec.LONG);
       requireEqualState();
     }
 
@@ -71,18 +68,12 @@ class BackupAgentTest {
       if (amount == HALTS) {
         throw new IllegalStateException("injected");
       }
-      sum += amount;
-      return sum;
+      return super.apply(amount, index);
     }
 
     @Override
     protected Long state() {
-      return sum + error;
-    }
-
-    @Override
-    protected void restoreState(Long state) {
-      sum = state;
+      return total + error;
     }
   }
 
@@ -517,7 +508,7 @@ class BackupAgentTest {
     List<Long> sums = new ArrayList<>();
     for (String source : List.of("", good.get(1).toString())) {
       Member next = sole(founder, "--restore-from=" + source);
-      sums.add(awaitServed(() -> next.server.group().read(machine -> machine.sum)));
+      sums.add(awaitServed(() -> next.server.group().read(Sum::total)));
       for (int i = 0; i < 3; i++) {
         next.backUp();
       }

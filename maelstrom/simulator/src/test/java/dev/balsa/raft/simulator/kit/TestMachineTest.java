@@ -8,7 +8,7 @@ import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.service.RejectedException;
-import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.service.SumMachine;
 import dev.balsa.raft.service.Versioned;
 import dev.balsa.raft.simulator.kit.Leases.Acquire;
 import dev.balsa.raft.simulator.kit.Leases.Command;
@@ -200,31 +200,7 @@ class TestMachineTest {
     assertThatThrownBy(test::restart).hasMessageContaining("closed");
   }
 
-  private static class Euros extends TypedStateMachine<Long, Long, Long> {
-    long total;
-
-    Euros() {
-      super(Codec.LONG, Codec.LONG, Codec.LONG);
-    }
-
-    @Override
-    protected Long apply(Long amount, long index) {
-      total += amount;
-      return total;
-    }
-
-    @Override
-    protected Long state() {
-      return total;
-    }
-
-    @Override
-    protected void restoreState(Long state) {
-      total = state;
-    }
-  }
-
-  private static final class Cents extends Euros implements Versioned {
+  private static final class Cents extends SumMachine implements Versioned {
     @Override
     public int supportedVersion() {
       return 2;
@@ -232,13 +208,13 @@ class TestMachineTest {
 
     @Override
     public List<Migration> migrations() {
-      return List.of(Migration.of(2, () -> total *= 100)); // from euros to cents
+      return List.of(Migration.of(2, () -> restoreState(total * 100))); // from euros to cents
     }
   }
 
   @Test
   void aRaiseRunsTheMigrationOnce() {
-    try (var test = TestMachine.start(Codec.LONG, Euros::new)) {
+    try (var test = TestMachine.start(Codec.LONG, SumMachine::new)) {
       test.apply(3L);
       assertThatThrownBy(() -> test.raiseVersion(2)).hasMessageContaining("supports version 1");
       test.restart(Cents::new);
