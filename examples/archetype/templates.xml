@@ -64,10 +64,10 @@
 
   <target name="tutorial">
     <property name="main" location="${templates.dir}/../locks/src/main/java/dev/balsa/examples/locks"/>
-    <property name="test" location="${templates.dir}/../locks/src/test/java/dev/balsa/examples/locks"/>
+    <property name="locks.tests" location="${templates.dir}/../locks/src/test/java/dev/balsa/examples/locks"/>
     <java-templates from="${main}" includes="Locks.java LockService.java" to="${templates}/src/main/java"/>
-    <java-templates from="${test}" includes="LockClient.java TlsClient.java" to="${templates}/src/main/java"/>
-    <java-templates from="${test}" includes="LocksTest.java" to="${templates}/src/test/java"/>
+    <java-templates from="${locks.tests}" includes="LockClient.java TlsClient.java" to="${templates}/src/main/java"/>
+    <java-templates from="${locks.tests}" includes="LocksTest.java" to="${templates}/src/test/java"/>
     <shared-templates client="TlsClient" to="${templates}"/>
   </target>
 
