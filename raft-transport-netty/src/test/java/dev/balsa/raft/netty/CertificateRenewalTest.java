@@ -25,13 +25,13 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 class CertificateRenewalTest {
-  @RegisterExtension final CapturedLog log = new CapturedLog();
   @TempDir private Path directory;
   private final X509Bundle root = authority("root").buildSelfSigned();
   private final X509Bundle middle = authority("middle").buildIssuedBy(root);
   private final X509Bundle other = authority("other").buildSelfSigned();
   private Instant now = Instant.now();
   private NettyTransport transport;
+  @RegisterExtension final CapturedLog log = new CapturedLog();
 
   CertificateRenewalTest() throws Exception {}
 

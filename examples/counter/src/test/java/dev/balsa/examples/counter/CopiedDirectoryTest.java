@@ -10,6 +10,7 @@ import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.testkit.Directories;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.raft.wal.OfflineRecovery;
 import dev.balsa.raft.wal.Wal;
@@ -86,7 +87,7 @@ class CopiedDirectoryTest {
   @Test
   void aCopyOnAnotherPortIsRefusedAndItsOriginalGoesOn() throws IOException {
     foundAndStop();
-    Directories.copy(root, "m1", "copy");
+    Directories.copy(root.resolve("m1"), root.resolve("copy"));
     start(1, "copy", FreePorts.address()).close();
     RaftNode<Long> original = start(1);
     start(2);
@@ -115,7 +116,7 @@ class CopiedDirectoryTest {
     NettyTransport ofOriginal = lastTransport;
     start(2);
     awaitWrite(original);
-    Directories.copy(root, "m1", "copy");
+    Directories.copy(root.resolve("m1"), root.resolve("copy"));
     start(1, "copy", FreePorts.address());
     NettyTransport ofCopy = lastTransport;
     await(

@@ -13,6 +13,7 @@ import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.testkit.Directories;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.raft.wal.OfflineRecovery;
 import dev.balsa.raft.wal.Wal;
@@ -142,7 +143,7 @@ class FencingTest {
 
   @Test
   void aForcedCopyAtTheAddressOfAnotherMemberStopsNobody() throws IOException {
-    Directories.copy(root, "m1", "staging");
+    Directories.copy(root.resolve("m1"), root.resolve("staging"));
     offline("staging").forceMembership(Members.of("1=" + address(3)));
     start(1, "staging", address(3)).awaitWrite();
     Server one = start(1);
@@ -196,7 +197,7 @@ class FencingTest {
 
   @Test
   void aCopyOnWhichARecoveryWasRehearsedStopsNobody() throws IOException {
-    Directories.copy(root, "m3", "rehearsal");
+    Directories.copy(root.resolve("m3"), root.resolve("rehearsal"));
     String elsewhere = FreePorts.address();
     RaftHost isolated = start(3, "rehearsal", elsewhere).host;
     isolated.recover(isolated.planRecovery(1, 0).join()).join();

@@ -11,6 +11,7 @@ import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.PeerRefusalException;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.testkit.Directories;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
@@ -183,8 +184,8 @@ class LostDirectoryTest {
   /** Leaves member 3 stopped, with the log of its run before the last. */
   private void backUpAndRunOn() throws IOException {
     nodes.get(3L).close();
-    Directories.copy(root, "log3", "logCopy");
-    Directories.copy(root, "state3", "stateCopy");
+    Directories.copy(root.resolve("log3"), root.resolve("logCopy"));
+    Directories.copy(root.resolve("state3"), root.resolve("stateCopy"));
     start(3);
     awaitVoter();
     nodes.get(3L).takeSnapshot().join();

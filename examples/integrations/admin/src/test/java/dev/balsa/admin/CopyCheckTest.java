@@ -5,16 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.contract.MemoryNetwork;
 import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.testkit.Directories;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.remote.Authorizer;
 import dev.balsa.remote.RemoteServer;
 import dev.balsa.remote.TestCluster;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -70,11 +69,7 @@ class CopyCheckTest {
     cluster.host(1).stop();
     Path original = directory.resolve("host1");
     Path copied = directory.resolve("copy");
-    try (Stream<Path> files = Files.walk(original)) {
-      for (Path file : files.toList()) {
-        Files.copy(file, copied.resolve(original.relativize(file)));
-      }
-    }
+    Directories.copy(original, copied);
     cluster.restart(1);
     var members = cluster.host(2).node.status().membership();
 

@@ -16,6 +16,7 @@ import dev.balsa.raft.node.OfflineReplay;
 import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.spi.MachineContext;
+import dev.balsa.raft.testkit.Directories;
 import dev.balsa.raft.wal.LogInspector;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -334,12 +335,7 @@ class UndoTest {
     start();
     cluster.close();
     Path common = cluster.backups.get(0);
-    try (Stream<Path> files = Files.walk(directory.resolve("live"))) {
-      for (Path file : files.toList()) {
-        Files.copy(
-            file, directory.resolve("copy").resolve(directory.resolve("live").relativize(file)));
-      }
-    }
+    Directories.copy(directory.resolve("live"), directory.resolve("copy"));
     List<Path> ends = new ArrayList<>();
     for (String disks : List.of("live", "copy")) {
       cluster.close();

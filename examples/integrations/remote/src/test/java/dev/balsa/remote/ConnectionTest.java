@@ -4,7 +4,7 @@ package dev.balsa.remote;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.balsa.raft.contract.CuttableProxy;
+import dev.balsa.raft.testkit.CuttableProxy;
 import dev.balsa.remote.proto.Failure;
 import dev.balsa.remote.proto.Request;
 import dev.balsa.remote.proto.Response;

@@ -5,10 +5,10 @@ import static dev.balsa.raft.waiting.GroupWaits.awaitServed;
 import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.CuttableProxy;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.OutcomeUnknownException;
+import dev.balsa.raft.testkit.CuttableProxy;
 import dev.balsa.remote.common.Failures;
 import dev.balsa.remote.proto.RequestBatch;
 import dev.balsa.remote.proto.Response;

@@ -5,10 +5,10 @@ import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.balsa.raft.contract.CuttableProxy;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.testkit.CuttableProxy;
 import dev.balsa.raft.testkit.FreePorts;
 import java.time.Duration;
 import java.util.Set;

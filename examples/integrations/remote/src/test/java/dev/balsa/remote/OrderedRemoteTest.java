@@ -6,7 +6,6 @@ import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.balsa.raft.contract.CuttableProxy;
 import dev.balsa.raft.node.Indexed;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.service.Applied;
@@ -14,6 +13,7 @@ import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.OrderedSession;
 import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.testkit.CuttableProxy;
 import dev.balsa.remote.common.Failures;
 import dev.balsa.remote.common.Wire;
 import dev.balsa.remote.proto.DataGrpc;

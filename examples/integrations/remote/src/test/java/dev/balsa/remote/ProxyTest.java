@@ -4,8 +4,8 @@ package dev.balsa.remote;
 import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.CuttableProxy;
 import dev.balsa.raft.node.Indexed;
+import dev.balsa.raft.testkit.CuttableProxy;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.time.Duration;

@@ -5,7 +5,6 @@ import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.contract.CuttableProxy;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.Indexed;
 import dev.balsa.raft.node.OutcomeUnknownException;
@@ -14,6 +13,7 @@ import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.testkit.CuttableProxy;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.remote.TestCluster.Total;
 import dev.balsa.remote.server.LocalGroups;

@@ -7,8 +7,8 @@ import static dev.balsa.raft.waiting.Waits.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.contract.CuttableProxy;
 import dev.balsa.raft.node.RaftException;
+import dev.balsa.raft.testkit.CuttableProxy;
 import dev.balsa.remote.Authorizer.Action;
 import dev.balsa.remote.TestCluster.Host;
 import java.time.Duration;

@@ -2,6 +2,7 @@
 package dev.balsa.raft.contract;
 
 import dev.balsa.raft.spi.Transport;
+import dev.balsa.raft.testkit.CuttableProxy;
 import dev.balsa.raft.testkit.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;

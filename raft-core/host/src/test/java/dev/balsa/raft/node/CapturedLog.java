@@ -14,7 +14,9 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
  * Collects what is logged through SLF4J, and by gRPC through {@code java.util.logging}, from its
- * creation until it is closed. As a JUnit extension in an instance field, it closes after the test.
+ * creation until it is closed. As a JUnit extension in an instance field, it closes after the test,
+ * and prints the log if the test has failed. Declare that field after those whose initializers can
+ * throw, or it is never closed.
  */
 public final class CapturedLog implements AutoCloseable, AfterEachCallback {
   private final PrintStream original = System.err;

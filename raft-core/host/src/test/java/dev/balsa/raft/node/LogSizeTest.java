@@ -171,8 +171,7 @@ class LogSizeTest {
       // Retries after 1, 3, 7, 15, 31 and 63 ticks.
       cluster.tick(100);
       assertThat(member.status().snapshotFailures()).isEqualTo(7);
-      assertThat(log.text().lines().filter(line -> line.contains("cannot write a snapshot")))
-          .hasSize(3);
+      assertThat(log.lines("cannot write a snapshot")).hasSize(3);
       member.disk.snapshots().failCommits(null);
       cluster.tick(30);
       assertThat(member.status().snapshotFailures()).isZero();

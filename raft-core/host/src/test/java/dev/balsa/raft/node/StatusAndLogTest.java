@@ -119,7 +119,7 @@ class StatusAndLogTest {
       refusals.warn("refused member {}", 7);
     }
     refusals.warn("refused member {}", 8);
-    assertThat(log.text().lines().filter(line -> line.contains("refused member"))).hasSize(3);
+    assertThat(log.lines("refused member")).hasSize(3);
   }
 
   @Test

@@ -83,7 +83,7 @@ class ZonePublisherTest {
     try (CapturedLog log = new CapturedLog()) {
       start(3, "x", "y");
       change(MembershipChange.none().setPriority(2, 7));
-      assertThat(log.text().lines().filter(line -> line.contains("leader-zone")))
+      assertThat(log.lines("leader-zone"))
           .hasSize(3)
           .allMatch(line -> line.contains("[x, y], but the hosts are in the zones [a, b, c]"));
     }

@@ -10,7 +10,6 @@ import dev.balsa.raft.diagnosis.Readiness;
 import dev.balsa.raft.diagnosis.Step;
 import dev.balsa.raft.diagnosis.Step.Action;
 import dev.balsa.raft.node.Agent;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -109,8 +108,8 @@ class ApplyProgressTest {
     }
   }
 
-  private Problem problem() throws IOException {
-    List<Problem> problems = Diagnosis.of(group.reports(), List.of()).problems();
+  private Problem problem() {
+    List<Problem> problems = group.problems();
     assertThat(problems).hasSize(1);
     return problems.get(0);
   }
@@ -130,8 +129,7 @@ class ApplyProgressTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aGroupIsBlockedOnceEveryReplicaHasBeenInOneCallForAMinute(boolean isQuery)
-      throws IOException {
+  void aGroupIsBlockedOnceEveryReplicaHasBeenInOneCallForAMinute(boolean isQuery) {
     Readiness readiness = Readiness.of(group.nodes.get(group.follower()));
     group.runUntil(readiness::isReady);
     gate();
@@ -159,12 +157,12 @@ class ApplyProgressTest {
         .noneMatch(problem -> problem.kind() == ProblemKind.GROUP_BLOCKED);
 
     run(3, Group.IDS);
-    assertThat(Diagnosis.of(group.reports(), List.of()).problems()).isEmpty();
+    assertThat(group.problems()).isEmpty();
     assertThat(blockedGroups()).isZero();
   }
 
   @Test
-  void oneBlockedLeaderIsAWarningThatAdvisesItsRestart() throws IOException {
+  void oneBlockedLeaderIsAWarningThatAdvisesItsRestart() {
     long leader = group.leader();
     gate();
     var unused = group.nodes.get(leader).read(machine(leader)::pass);
@@ -177,7 +175,7 @@ class ApplyProgressTest {
   }
 
   @Test
-  void aLongBatchThatAdvancesNeedsLessLoadAndNoRestart() throws IOException {
+  void aLongBatchThatAdvancesNeedsLessLoadAndNoRestart() {
     // A whole burst enters the log only if its type has run before, and was cheap.
     group.await(group.clientOf(group.leader()).propose(0L));
     gate();
@@ -192,7 +190,7 @@ class ApplyProgressTest {
   }
 
   @Test
-  void aReplayThatAdvancesIsNeverRestarted() throws IOException {
+  void aReplayThatAdvancesIsNeverRestarted() {
     propose(100);
     group.run(Duration.ofSeconds(1));
     group.await(group.clientOf(group.leader()).propose(0L)); // stores the commit index

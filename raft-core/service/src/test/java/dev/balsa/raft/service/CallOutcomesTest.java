@@ -8,9 +8,7 @@ import dev.balsa.raft.diagnosis.Readiness;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.HostMetrics;
 import dev.balsa.raft.node.RaftNode;
-import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -116,7 +114,7 @@ class CallOutcomesTest {
   }
 
   @Test
-  void throwingQueriesAreLoggedAndANoticeUntilOneIsServed() throws IOException {
+  void throwingQueriesAreLoggedAndANoticeUntilOneIsServed() {
     try (CapturedLog log = new CapturedLog()) {
       for (int i = 0; i < 20; i++) {
         group.failureOf(brokenQuery());
@@ -131,7 +129,7 @@ class CallOutcomesTest {
 
     assertThat(group.gauge(id, "queries_throwing")).isOne();
     assertThat(group.gauge(id, "calls_failing")).isZero();
-    assertThat(Diagnosis.of(group.reports(), List.of()).problems()).isEmpty();
+    assertThat(group.problems()).isEmpty();
     assertThat(Diagnosis.notices(group.reports()))
         .singleElement()
         .asString()

@@ -4,7 +4,6 @@ package dev.balsa.raft.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.diagnosis.Diagnosis;
-import dev.balsa.raft.diagnosis.Problem;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeOptions;
@@ -100,10 +99,6 @@ class EarlyCheckTest {
     return (Machine) group.machines.get(id);
   }
 
-  private RaftNode<Applied<Long>> leader() {
-    return group.nodes.get(group.leader());
-  }
-
   private Findings findings() {
     return machine(group.leader()).checks.findings();
   }
@@ -136,12 +131,8 @@ class EarlyCheckTest {
         .sum();
   }
 
-  private List<Problem> problems() throws IOException {
-    return Diagnosis.of(group.reports(), List.of()).problems();
-  }
-
-  private void assertHealthy() throws IOException {
-    assertThat(problems()).isEmpty();
+  private void assertHealthy() {
+    assertThat(group.problems()).isEmpty();
     for (RaftNode<?> node : group.nodes.values()) {
       assertThat(group.gauge(node.self().id(), "groups_diverged")).isZero();
       assertThat(node.metrics().stateCheckWarnings.value()).isZero();
@@ -162,7 +153,7 @@ class EarlyCheckTest {
   }
 
   @Test
-  void aSplitIsReportedWithinTwoMinutesWithTheLastEqualIndex() throws IOException {
+  void aSplitIsReportedWithinTwoMinutesWithTheLastEqualIndex() {
     start();
     writeAndWait();
     String lastEqual = "last found equal at index " + findings().index();
@@ -176,16 +167,16 @@ class EarlyCheckTest {
       writeAndWait();
       assertThat(log.text()).contains("the replicas differ", lastEqual);
     }
-    assertThat(leader().oddMembers()).containsExactly(odd);
+    assertThat(group.leaderNode().oddMembers()).containsExactly(odd);
     assertThat(group.gauge(1, "groups_diverged")).isOne();
-    assertThat(problems()).singleElement().asString().contains("replicas-differ", lastEqual);
+    assertThat(group.problems()).singleElement().asString().contains("replicas-differ", lastEqual);
 
     writeAndWait();
     assertThat(checks()).as("none during the repair").isEqualTo(3);
   }
 
   @Test
-  void aBusyGroupIsCheckedQuietlyAndAnIdleOneNotAtAll() throws IOException {
+  void aBusyGroupIsCheckedQuietlyAndAnIdleOneNotAtAll() {
     start();
     group.run(Duration.ofMinutes(3));
     assertThat(checks()).isZero();
@@ -211,12 +202,12 @@ class EarlyCheckTest {
     group.nodes.values().forEach(node -> group.await(node.takeSnapshot()));
     group.restartAll();
     group.run(Duration.ofMinutes(2));
-    assertThat(leader().oddMembers()).containsExactly(3L);
+    assertThat(group.leaderNode().oddMembers()).containsExactly(3L);
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aDeployThatRewordsARejectionIsOnlyANotice(boolean hashesSnapshot) throws IOException {
+  void aDeployThatRewordsARejectionIsOnlyANotice(boolean hashesSnapshot) {
     start(null, id -> hashesSnapshot ? new BySnapshot() : new Machine());
     deployedRejection = "the amount must not be negative";
     for (long id : Group.IDS) {
@@ -233,7 +224,9 @@ class EarlyCheckTest {
     }
     machine(2).total++;
     writeAndWait();
-    assertThat(leader().oddMembers()).as("the sessions hide no split").containsExactly(2L);
+    assertThat(group.leaderNode().oddMembers())
+        .as("the sessions hide no split")
+        .containsExactly(2L);
   }
 
   @Test
@@ -256,7 +249,7 @@ class EarlyCheckTest {
   }
 
   @Test
-  void aRewordedRejectionIsOnlyANoticeInAScheduledCheckToo() throws IOException {
+  void aRewordedRejectionIsOnlyANoticeInAScheduledCheckToo() {
     rewordOnOneMemberUntilTheScheduledCheck();
     assertHealthy();
     assertThat(findings().epochMillis()).as("the schedule advances").isPositive();
@@ -267,18 +260,20 @@ class EarlyCheckTest {
 
     machine(2).total++;
     group.run(Duration.ofMinutes(5));
-    assertThat(leader().oddMembers()).as("the sessions hide no split").containsExactly(2L);
+    assertThat(group.leaderNode().oddMembers())
+        .as("the sessions hide no split")
+        .containsExactly(2L);
   }
 
   @Test
   void withoutABindingStateAScheduledCheckGoesByTheSessions() {
     isBinding = false;
     rewordOnOneMemberUntilTheScheduledCheck();
-    assertThat(leader().oddMembers()).containsExactly(3L);
+    assertThat(group.leaderNode().oddMembers()).containsExactly(3L);
   }
 
   @Test
-  void aDeployCanMakeTheStateBinding() throws IOException {
+  void aDeployCanMakeTheStateBinding() {
     isBinding = false;
     start();
     isBinding = true;
@@ -287,11 +282,12 @@ class EarlyCheckTest {
       writeAndWait();
       assertHealthy();
     }
-    assertThat(group.await(leader().checkState()).verdict()).isEqualTo(StateCheck.Verdict.EQUAL);
+    assertThat(group.await(group.leaderNode().checkState()).verdict())
+        .isEqualTo(StateCheck.Verdict.EQUAL);
   }
 
   @Test
-  void aStateThatIsNotBindingIsANoticeUntilAnyMemberFindsItEqual() throws IOException {
+  void aStateThatIsNotBindingIsANoticeUntilAnyMemberFindsItEqual() {
     isBinding = false;
     start();
     machine(3).total++;
@@ -300,8 +296,8 @@ class EarlyCheckTest {
       writeAndWait();
       assertThat(log.text()).containsOnlyOnce("may have diverged");
     }
-    assertThat(problems()).isEmpty();
-    assertThat(leader().metrics().stateCheckWarnings.value()).isEqualTo(2);
+    assertThat(group.problems()).isEmpty();
+    assertThat(group.leaderNode().metrics().stateCheckWarnings.value()).isEqualTo(2);
     assertThat(Diagnosis.notices(group.reports()))
         .singleElement()
         .asString()
@@ -395,9 +391,9 @@ class EarlyCheckTest {
     group.run(Duration.ofMinutes(3));
     assertThat(checks()).isEqualTo(others.size());
 
-    long wakeUps = leader().metrics().groupWakeUps.value();
+    long wakeUps = group.leaderNode().metrics().groupWakeUps.value();
     group.run(Duration.ofMinutes(3));
-    assertThat(leader().metrics().groupWakeUps.value()).isEqualTo(wakeUps);
+    assertThat(group.leaderNode().metrics().groupWakeUps.value()).isEqualTo(wakeUps);
     assertThat(group.gauge(1, "groups_sleeping")).isEqualTo(others.size() + 1L);
   }
 }

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.balsa.raft.contract.MemoryLogEngine;
 import dev.balsa.raft.contract.MemoryNetwork;
 import dev.balsa.raft.contract.MemoryTransport;
+import dev.balsa.raft.diagnosis.Diagnosis;
 import dev.balsa.raft.diagnosis.HostReport;
+import dev.balsa.raft.diagnosis.Problem;
 import dev.balsa.raft.diagnosis.SentReports;
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.HostMetrics;
@@ -178,6 +180,10 @@ final class Group {
         nodes.keySet(), (a, b) -> Long.compare(nodes.get(a).readyTerm(), nodes.get(b).readyTerm()));
   }
 
+  RaftNode<Applied<Long>> leaderNode() {
+    return nodes.get(leader());
+  }
+
   long follower() {
     return leader() % 3 + 1;
   }
@@ -277,5 +283,9 @@ final class Group {
   /** Each member's report, as the admin tool receives it. */
   List<HostReport> reports() {
     return SentReports.of(nodes.values().stream().map(HostReport::of));
+  }
+
+  List<Problem> problems() {
+    return Diagnosis.of(reports(), List.of()).problems();
   }
 }

@@ -7,7 +7,6 @@ import dev.balsa.raft.diagnosis.Diagnosis;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.RaftNode;
-import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -36,7 +35,7 @@ class ReplicaNoticesTest {
 
   private final Group group = new Group(null, id -> new Clock());
 
-  private List<String> notices() throws IOException {
+  private List<String> notices() {
     return Diagnosis.notices(group.reports());
   }
 
@@ -51,7 +50,7 @@ class ReplicaNoticesTest {
   }
 
   @Test
-  void timeThatStaysAheadIsReportedUntilAnOutageHasUsedUpTheLead() throws IOException {
+  void timeThatStaysAheadIsReportedUntilAnOutageHasUsedUpTheLead() {
     stampAndRun(1);
     assertThat(lead(1)).isZero();
     Group.IDS.forEach(id -> group.wallOffsets.put(id, FAST));
@@ -79,7 +78,7 @@ class ReplicaNoticesTest {
   }
 
   @Test
-  void onlyALeadOfAMinuteOnAMajorityIsANotice() throws IOException {
+  void onlyALeadOfAMinuteOnAMajorityIsANotice() {
     stampAndRun(1);
     group.wallOffsets.put(1L, FAST.negated());
     group.wallOffsets.put(2L, Duration.ofSeconds(-55));
@@ -91,7 +90,7 @@ class ReplicaNoticesTest {
   }
 
   @Test
-  void aLeadDoesNotHideThatALearnerHasCaughtUp() throws IOException {
+  void aLeadDoesNotHideThatALearnerHasCaughtUp() {
     stampAndRun(1);
     MembershipChange demotion = MembershipChange.none().demote(group.follower());
     group.await(group.nodes.get(group.leader()).changeMembership(demotion));
@@ -99,13 +98,13 @@ class ReplicaNoticesTest {
     stampAndRun(1);
 
     assertThat(notices()).hasSize(1);
-    assertThat(Diagnosis.of(group.reports(), List.of()).problems())
+    assertThat(group.problems())
         .singleElement()
         .satisfies(problem -> assertThat(problem.detail()).isEqualTo("a learner has caught up"));
   }
 
   @Test
-  void aLeaderThatGivesUpItsRestoreSaysSoUntilItsStateIsReplaced() throws IOException {
+  void aLeaderThatGivesUpItsRestoreSaysSoUntilItsStateIsReplaced() {
     try (CapturedLog log = new CapturedLog()) {
       long former = group.leader();
       group.crash(former);
@@ -113,7 +112,7 @@ class ReplicaNoticesTest {
       group.runUntil(() -> group.nodes.values().stream().noneMatch(RaftNode::isRestoring));
       long suspect = group.leader();
 
-      assertThat(log.text().lines().filter(line -> line.contains("gives up restoreFromLeader()")))
+      assertThat(log.lines("gives up restoreFromLeader()"))
           .singleElement()
           .asString()
           .contains("ERROR", "member " + suspect);

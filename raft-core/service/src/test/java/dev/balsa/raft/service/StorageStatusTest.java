@@ -48,18 +48,14 @@ class StorageStatusTest {
     return (Fragile.OnDisk) group.machines.get(id);
   }
 
-  private List<Problem> problems() {
-    return Diagnosis.of(group.reports(), List.of()).problems();
-  }
-
   private Problem firstProblem() {
     group.run(Duration.ofSeconds(5));
     assertThat(Diagnosis.toleratedFailures(group.reports())).isZero();
-    return problems().get(0);
+    return group.problems().get(0);
   }
 
   private void assertSound(long total) {
-    group.runUntil(() -> problems().isEmpty());
+    group.runUntil(() -> group.problems().isEmpty());
     group.assertTotal(total);
     assertThat(Diagnosis.toleratedFailures(group.reports())).isOne();
     assertThat(Diagnosis.notices(group.reports())).isEmpty();
@@ -136,6 +132,6 @@ class StorageStatusTest {
         .satisfiesExactly(
             line -> assertThat(line).startsWith("host 2: ").contains("enlarge the volume"),
             line -> assertThat(line).contains("a read transaction on host 2"));
-    assertThat(problems()).isEmpty();
+    assertThat(group.problems()).isEmpty();
   }
 }

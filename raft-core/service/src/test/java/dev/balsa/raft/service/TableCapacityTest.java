@@ -3,13 +3,11 @@ package dev.balsa.raft.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.diagnosis.Diagnosis;
 import dev.balsa.raft.diagnosis.Problem;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -88,7 +86,7 @@ class TableCapacityTest {
     assertThat(problem.next().text())
         .isEqualTo("balsa-admin set-session-limits --group 1 --max-bytes 2MiB");
     limit(2 << 20, 100);
-    assertThat(problems()).isEmpty();
+    assertThat(group.problems()).isEmpty();
     assertThat(gauge("groups_session_table_filling")).isZero();
   }
 
@@ -100,9 +98,9 @@ class TableCapacityTest {
     assertThat(problem.detail()).contains(cause + " maxSessions=200");
     assertThat(problem.next().text()).endsWith("--max-sessions 400");
     limit(1 << 20, 20);
-    assertThat(problems().get(0).next().text()).endsWith("--max-sessions 400");
+    assertThat(group.problems().get(0).next().text()).endsWith("--max-sessions 400");
     limit(1 << 20, 400);
-    assertThat(problems()).isEmpty();
+    assertThat(group.problems()).isEmpty();
   }
 
   /** Calls until one is refused, and checks that the alert came after three quarters of them. */
@@ -112,14 +110,14 @@ class TableCapacityTest {
       group.await(call.get());
     }
     double beforeAlert = accepted;
-    assertThat(problems()).isEmpty();
+    assertThat(group.problems()).isEmpty();
     while (group.failureOf(call.get()) == null) {
       accepted++;
     }
     assertThat(beforeAlert / accepted).isBetween(0.74, 0.76);
     assertThat(gauge("groups_session_table_full")).isOne();
-    assertThat(problems()).extracting(Problem::name).containsExactly("session-table-full");
-    return problems().get(0);
+    assertThat(group.problems()).extracting(Problem::name).containsExactly("session-table-full");
+    return group.problems().get(0);
   }
 
   private TypedClient<Long, Long> withShare(int percent) {
@@ -139,9 +137,5 @@ class TableCapacityTest {
 
   private long gauge(String name) {
     return SessionOwnerTest.gauge(group.nodes.get(member).metrics(), name);
-  }
-
-  private List<Problem> problems() {
-    return Diagnosis.of(group.reports(), List.of()).problems();
   }
 }

@@ -6,8 +6,6 @@ import static dev.balsa.raft.service.Previews.CUT_BY_APPLY;
 import static dev.balsa.raft.service.Previews.HALF;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.diagnosis.Diagnosis;
-import dev.balsa.raft.diagnosis.HostReport;
 import dev.balsa.raft.diagnosis.Problem;
 import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.diagnosis.Step;
@@ -15,13 +13,11 @@ import dev.balsa.raft.diagnosis.Step.Action;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftHost;
-import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.StateCheck;
 import dev.balsa.raft.service.Previews.Preview;
 import dev.balsa.raft.service.RejectedException.Reason;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -39,12 +35,8 @@ class UnencodableStateTest {
     group = new Group(null, id -> new Previews(), level, options);
   }
 
-  private RaftNode<Applied<Long>> leader() {
-    return group.nodes.get(group.leader());
-  }
-
   private TypedClient<String, Long> client() {
-    return TypedClient.of(Codec.STRING, leader());
+    return TypedClient.of(Codec.STRING, group.leaderNode());
   }
 
   private void post(String text) {
@@ -52,14 +44,9 @@ class UnencodableStateTest {
     group.run(Duration.ofSeconds(1));
   }
 
-  private List<Problem> problems() {
-    List<HostReport> reports = group.nodes.values().stream().map(HostReport::of).toList();
-    return Diagnosis.of(reports, List.of()).problems();
-  }
-
   private Problem onlyProblem() {
-    assertThat(problems()).map(Problem::kind).containsExactly(ProblemKind.STATE_UNENCODABLE);
-    return problems().get(0);
+    assertThat(group.problems()).map(Problem::kind).containsExactly(ProblemKind.STATE_UNENCODABLE);
+    return group.problems().get(0);
   }
 
   private void failSnapshots() {
@@ -83,7 +70,7 @@ class UnencodableStateTest {
   }
 
   private void assertEqualStates() {
-    StateCheck check = group.await(leader().checkState());
+    StateCheck check = group.await(group.leaderNode().checkState());
     assertThat(check.verdict()).isEqualTo(StateCheck.Verdict.EQUAL);
     assertThat(group.nodes.values()).allMatch(node -> node.state() == NodeState.RUNNING);
   }
@@ -100,22 +87,22 @@ class UnencodableStateTest {
         .map(Step::action)
         .containsExactly(Action.CORRECT_STATE, Action.SNAPSHOT);
 
-    group.await(leader().raiseFeatureLevel());
+    group.await(group.leaderNode().raiseFeatureLevel());
     group.run(Duration.ofSeconds(1));
-    assertThat(problems()).isEmpty();
+    assertThat(group.problems()).isEmpty();
     assertThat(group.nodes.values()).allMatch(node -> node.status().snapshotIndex() > 0);
   }
 
   @Test
   void withoutAutomaticSnapshotsTheStepAfterTheRaiseIsASnapshot() {
     cutAnEmojiAtLevelSeven(ONLY_ON_REQUEST);
-    group.await(leader().raiseFeatureLevel());
+    group.await(group.leaderNode().raiseFeatureLevel());
     group.run(Duration.ofSeconds(1));
     assertThat(onlyProblem().steps())
         .map(Step::text)
         .containsExactly("balsa-admin snapshot --group 1");
     takeSnapshots();
-    assertThat(problems()).isEmpty();
+    assertThat(group.problems()).isEmpty();
   }
 
   @Test
@@ -123,8 +110,8 @@ class UnencodableStateTest {
     cutAnEmojiAtLevelSeven(ONLY_ON_REQUEST);
     post("clear");
     takeSnapshots();
-    assertThat(problems()).isEmpty();
-    assertThat(leader().status().membership().featureLevel()).isEqualTo(7);
+    assertThat(group.problems()).isEmpty();
+    assertThat(group.leaderNode().status().membership().featureLevel()).isEqualTo(7);
   }
 
   @ParameterizedTest
@@ -141,17 +128,17 @@ class UnencodableStateTest {
         .containsExactly(Action.CORRECT_STATE, Action.SNAPSHOT);
     post("clear");
     takeSnapshots();
-    assertThat(problems()).isEmpty();
+    assertThat(group.problems()).isEmpty();
   }
 
   @Test
   void aStateCheckRevealsTheProblemAndARetriedSnapshotEndsIt() {
     start(7, AUTOMATIC);
     post(CUT_BY_APPLY);
-    group.failureOf(leader().checkState());
+    group.failureOf(group.leaderNode().checkState());
     assertThat(onlyProblem().hosts()).isEqualTo(IDS);
     post("clear");
-    group.runUntil(() -> problems().isEmpty());
+    group.runUntil(() -> group.problems().isEmpty());
   }
 
   @Test

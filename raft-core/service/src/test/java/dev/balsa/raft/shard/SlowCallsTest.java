@@ -100,7 +100,7 @@ class SlowCallsTest {
         hosts.await(
             hosts.on(1).client(Hosts.SHARD).proposeOnce("k" + millis, new Leases.Add(millis)));
       }
-      assertThat(log.text().lines().filter(line -> line.contains(": slow ")))
+      assertThat(log.lines(": slow "))
           .satisfiesExactly(
               line -> assertThat(line).contains("INFO", "slow query", "$Report took 100 ms"),
               line -> assertThat(line).contains("INFO", "slow command", "$Add", "took 100 ms"),

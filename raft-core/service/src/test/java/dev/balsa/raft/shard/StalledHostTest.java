@@ -164,7 +164,7 @@ class StalledHostTest {
       hosts.run(30_000);
       long third = hosts.await(client.propose(ADD)).index();
 
-      assertThat(log.text().lines().filter(line -> line.contains("slow command")))
+      assertThat(log.lines("slow command"))
           .satisfiesExactly(
               line -> assertThat(line).contains("Leases$Add at index " + first + " took 2000 ms"),
               line -> assertThat(line).contains("Leases$Add at index " + third));

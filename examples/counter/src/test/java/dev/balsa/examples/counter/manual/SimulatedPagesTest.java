@@ -118,7 +118,7 @@ class SimulatedPagesTest {
     assertChecked(report);
   }
 
-  /** The machine of the pages on typed commands and Spring Boot. */
+  /** A sum, as on the pages on typed commands and Spring Boot. */
   private static final class TotalService
       implements Service<SumMachine, Applied<Long>, Long, Long> {
     @Override

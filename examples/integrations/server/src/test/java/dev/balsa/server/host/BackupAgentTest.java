@@ -13,6 +13,7 @@ import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.SumMachine;
 import dev.balsa.raft.spi.LogEngine;
+import dev.balsa.raft.testkit.Directories;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.server.BalsaServer;
 import java.io.IOException;
@@ -391,11 +392,7 @@ class BackupAgentTest {
     Member first = sole(founder, trailing);
     first.server.close();
     Path snapshot = directory.resolve("volume-snapshot");
-    try (Stream<Path> files = Files.walk(first.data)) {
-      for (Path file : files.toList()) {
-        Files.copy(file, snapshot.resolve(first.data.relativize(file)));
-      }
-    }
+    Directories.copy(first.data, snapshot);
     Member abandoned = new Member(first.data, 1, founder, trailing);
     awaitSettled(abandoned.node);
     for (int i = 0; i < writes; i++) {

@@ -81,11 +81,12 @@ class MaelstromClusterTest {
   }
 
   /**
-   * The slow node must forward the value, and the others wait for it in init. The last one sends
-   * nothing first, so it gets the value after half of the init timeout.
+   * A node that starts slowly must forward the value. With needs-a-peer and awaits-a-peer, the node
+   * waits for the value in init. With awaits-a-peer it sends nothing first, so it gets the value
+   * only after half of the init timeout.
    */
   @ParameterizedTest
-  @CsvSource({"starts-slowly, n1, PT1H", "needs-a-peer, n0, PT1H", "awaits-a-peer, n0, PT16S"})
+  @CsvSource({"starts-slowly, n1, PT1H", "needs-a-peer, n0, PT1H", "awaits-a-peer, n0, PT40S"})
   void aPeersRequestDuringInitIsNotLost(
       String trait, String reader, Duration initTimeout, @TempDir Path directory) throws Exception {
     MessageNetwork network = twoNodes();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.examples.counter;
+package dev.balsa.raft.testkit;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -7,13 +7,14 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 
 /** Copies a member's directory, as an operator might. */
-final class Directories {
+public final class Directories {
   private Directories() {}
 
-  static void copy(Path root, String from, String to) throws IOException {
-    try (Stream<Path> files = Files.walk(root.resolve(from))) {
+  /** The target must not exist yet. */
+  public static void copy(Path from, Path to) throws IOException {
+    try (Stream<Path> files = Files.walk(from)) {
       for (Path file : files.toList()) {
-        Files.copy(file, root.resolve(to).resolve(root.resolve(from).relativize(file)));
+        Files.copy(file, to.resolve(from.relativize(file)));
       }
     }
   }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.contract;
+package dev.balsa.raft.testkit;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,7 +14,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
 
-/** A port that leads to another one, until it is cut. */
+/**
+ * Forwards connections to a loopback port. A test can cut them, or drop their responses. When one
+ * side closes a connection, the proxy closes the other side.
+ */
 public final class CuttableProxy implements AutoCloseable {
   private final ServerSocket server;
   private final AtomicInteger accepted = new AtomicInteger();
@@ -29,7 +32,7 @@ public final class CuttableProxy implements AutoCloseable {
   }
 
   /** Leads to the loopback port that {@code target} names at each connection; 0 is nowhere. */
-  CuttableProxy(IntSupplier target) throws IOException {
+  public CuttableProxy(IntSupplier target) throws IOException {
     this.target = target;
     server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     daemon(this::accept);
@@ -113,7 +116,7 @@ public final class CuttableProxy implements AutoCloseable {
   }
 
   /** Ends all connections, and each new one. */
-  void cut() {
+  public void cut() {
     cut = true;
     dropConnections();
   }
@@ -133,7 +136,7 @@ public final class CuttableProxy implements AutoCloseable {
     }
   }
 
-  void heal() {
+  public void heal() {
     cut = false;
   }
 
