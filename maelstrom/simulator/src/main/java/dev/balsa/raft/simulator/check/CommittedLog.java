@@ -43,6 +43,11 @@ public final class CommittedLog {
     return base + terms.size();
   }
 
+  /** The term in which the first entry was first known to be committed; 0 before that. */
+  public long firstCommitTerm() {
+    return terms.isEmpty() ? 0 : terms.get(0);
+  }
+
   /** The committed entry at {@code index}, null if it is not known. */
   public Entry entry(long index) {
     return index <= base || index > lastIndex() ? null : entries.get((int) (index - base - 1));

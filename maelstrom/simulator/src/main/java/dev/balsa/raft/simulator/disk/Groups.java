@@ -166,10 +166,19 @@ public final class Groups {
       recovered.checkers.configurations().beginRecovered(next);
       return recovered;
     }
+    boolean mustBeFoundedOnce =
+        !mayBeFoundedTwice && group.logs.values().stream().allMatch(count -> count == 1);
+    // A delayed vote can elect a leader after a later term has committed. That leader draws a
+    // founding id too, but can never commit it, which the checkers of the same life verify.
+    // After a lost log, a leader of an older term can also begin a real second founding.
+    if (mustBeFoundedOnce
+        && current != null
+        && next.id().term() < current.checkers.committed().firstCommitTerm()) {
+      current.foundings.add(founding);
+      return current;
+    }
     Life life = current == null || current.hasCommitted() ? newLife(id) : current;
-    if (!mayBeFoundedTwice
-        && group.lives.stream().anyMatch(Life::hasCommitted)
-        && group.logs.values().stream().allMatch(count -> count == 1)) {
+    if (mustBeFoundedOnce && group.lives.stream().anyMatch(Life::hasCommitted)) {
       violations.on(
           id, Set.of(founding), Property.FOUNDING, "it is founded again, and no log was lost");
     }

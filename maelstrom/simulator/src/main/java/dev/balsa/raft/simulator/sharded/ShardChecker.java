@@ -89,14 +89,7 @@ final class ShardChecker<S, I, R> {
 
   private long latestMillis;
 
-  /** The latest generation of indexes that a recovery or a restore of the live shard has begun. */
-  private long generation;
-
-  /** The last entry that the histories before and after that share. */
-  private long forkIndex;
-
-  /** The host from which it was recovered; 0 after a restore. */
-  private long source;
+  private final Forks forks = new Forks();
 
   ShardChecker(Deployment<R> world, long shard, Specification<S, I> specification) {
     this.world = world;
@@ -160,7 +153,7 @@ final class ShardChecker<S, I, R> {
    * A replica has this index. A restore shows by its new generation; the old one serves till then.
    */
   void onReached(long index) {
-    if (restoringTo != NO_RESTORE && Founding.generationOf(index) > generation) {
+    if (restoringTo != NO_RESTORE && Founding.generationOf(index) > forks.generation()) {
       if (isCopying && seenIndex > 0) {
         world.violated(Property.DURABILITY, "shard " + shard + " is copied again after it served");
       }
@@ -186,9 +179,7 @@ final class ShardChecker<S, I, R> {
 
   private void fork(long shared, long nextIndex, long host) {
     rewindTo(shared);
-    generation = Founding.generationOf(nextIndex);
-    forkIndex = lastEntryUpTo(shared);
-    source = host;
+    forks.add(lastEntryUpTo(shared), nextIndex, host);
   }
 
   /** Gives up the entries after this index. */
@@ -208,7 +199,7 @@ final class ShardChecker<S, I, R> {
 
   /** Whether a recovery or a restore has given up this index, so that its entry is forgotten. */
   boolean isAbandoned(long index) {
-    return Founding.generationOf(index) < generation && index > forkIndex;
+    return forks.isAbandoned(index);
   }
 
   /** A new replica has none of its host's former history, so all that it applies is checked. */
@@ -220,9 +211,8 @@ final class ShardChecker<S, I, R> {
 
   /** Whether the replica may be in a history that the shard has left. */
   private boolean isOutdated(Position at) {
-    long own = Founding.generationOf(at.index());
-    return (at.host() == outdatedHost && own == 0)
-        || (at.host() != source && own < generation && at.index() >= forkIndex);
+    return (at.host() == outdatedHost && Founding.generationOf(at.index()) == 0)
+        || forks.isOutdated(at.host(), at.index());
   }
 
   void requireKept() {

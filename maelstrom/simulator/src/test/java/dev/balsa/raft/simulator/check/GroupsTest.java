@@ -46,21 +46,29 @@ class GroupsTest {
     }
   }
 
-  /** A replica that leads term 1 of this founding, from a snapshot. */
+  private static Membership founding(long id, long term) {
+    return VOTERS.withFounding(new Founding(id, 1)).at(new EntryId(term, 1));
+  }
+
   private Watch lead(long group, long member, long founding) {
-    Membership membership = VOTERS.withFounding(new Founding(founding, 1)).at(new EntryId(1, 1));
+    return lead(group, member, founding, 1);
+  }
+
+  /** A replica that leads this term of this founding, from a snapshot. */
+  private Watch lead(long group, long member, long founding, long term) {
+    Membership membership = founding(founding, term);
     Watch watch = new Watch(group, groups, new Disk(member, new TreeMap<>()));
     watch.onTrace(
         new TraceEvent.Started(
             new MemberId(member, member),
-            new HardState(1, member, 1),
+            new HardState(term, member, 1),
             1,
-            new SnapshotMetadata(new EntryId(1, 1), membership),
+            new SnapshotMetadata(membership.id(), membership),
             2,
             1,
             List.of(),
             membership));
-    watch.onTrace(new TraceEvent.RoleChanged(1, member, RoleType.LEADER, member));
+    watch.onTrace(new TraceEvent.RoleChanged(term, member, RoleType.LEADER, member));
     watch.onTurn();
     return watch;
   }
@@ -100,6 +108,18 @@ class GroupsTest {
   void aSecondFoundingIsAViolationIfNoLogWasLost() {
     lead(5, 1, 7);
     lead(5, 2, 8);
+    assertThat(violations).containsExactly("5 Founding");
+  }
+
+  @Test
+  void onlyALeaderOfATermBeforeTheFirstCommitMayDrawAnotherFoundingId() {
+    lead(5, 1, 7, 2);
+    Groups.Life life = groups.founded(5, founding(7, 2), null, VOTERS);
+
+    assertThat(groups.founded(5, founding(8, 1), life, VOTERS)).isSameAs(life);
+    assertThat(violations).isEmpty();
+
+    groups.founded(5, founding(9, 2), life, VOTERS);
     assertThat(violations).containsExactly("5 Founding");
   }
 }
