@@ -80,8 +80,7 @@ class FailureReportingTest {
     NettyTransport.Builder builder =
         NettyTransport.builder()
             .bind("127.0.0.1:0")
-            .options(
-                o -> o.resolver = new NameResolver(new HostNames(hosts, none, System::nanoTime)))
+            .options(o -> o.resolver = new NameResolver(hosts, none, System::nanoTime))
             .options(o -> o.reconnect(Duration.ofMillis(5), Duration.ofMillis(20)))
             .options(options);
     NettyTransport transport =
@@ -188,10 +187,7 @@ class FailureReportingTest {
         };
     NettyTransport one = start(ONE, null, o -> {});
     NettyTransport two =
-        start(
-            TWO,
-            null,
-            o -> o.resolver = new NameResolver(new HostNames(hosts, lookup, System::nanoTime)));
+        start(TWO, null, o -> o.resolver = new NameResolver(hosts, lookup, System::nanoTime));
     two.addPeer(ONE, at("mock.test", one));
     await(() -> two.isReachable(ONE));
     assertThat(log.lines("ERROR", "member " + ONE, "NoSuchMethodError: missing()")).hasSize(1);

@@ -931,8 +931,7 @@ class NettyTransportTest {
         host -> {
           throw new UnknownHostException(host);
         };
-    NameResolver resolver =
-        new NameResolver(new HostNames(hosts.resolve("none"), unknown, System::nanoTime));
+    NameResolver resolver = new NameResolver(hosts.resolve("none"), unknown, System::nanoTime);
     NettyTransport transport = start(ONE, options -> options.resolver = resolver);
     transport.addPeer(2, "no-such-host.invalid:7001");
     await(() -> peer(transport).failedConnects() >= 2);

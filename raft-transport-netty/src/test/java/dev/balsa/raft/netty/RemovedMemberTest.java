@@ -26,7 +26,6 @@ import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import dev.balsa.raft.spi.Transport.SnapshotRequest;
-import dev.balsa.raft.spi.dns.HostNames;
 import dev.balsa.raft.testkit.FreePorts;
 import java.io.IOException;
 import java.io.InputStream;
@@ -126,10 +125,9 @@ class RemovedMemberTest {
 
   private NameResolver allOnLoopback() {
     return new NameResolver(
-        new HostNames(
-            directory.resolve("no-hosts"),
-            name -> InetAddress.getAllByName("127.0.0.1"),
-            System::nanoTime));
+        directory.resolve("no-hosts"),
+        name -> InetAddress.getAllByName("127.0.0.1"),
+        System::nanoTime);
   }
 
   private NettyTransport transport(String bind, String certifiedHost) {

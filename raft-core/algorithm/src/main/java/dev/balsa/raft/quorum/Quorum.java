@@ -20,10 +20,14 @@ public final class Quorum {
   private final MajorityConfig incoming;
   private final MajorityConfig outgoing;
 
-  /** The quorums of these halves; {@code outgoing} is empty unless joint. */
-  Quorum(IdSet incoming, IdSet outgoing) {
+  private Quorum(IdSet incoming, IdSet outgoing) {
     this.incoming = new MajorityConfig(incoming);
     this.outgoing = outgoing.isEmpty() ? MajorityConfig.NOBODY : new MajorityConfig(outgoing);
+  }
+
+  /** The quorums of these halves; {@code outgoing} is empty unless joint. */
+  public static Quorum of(IdSet incoming, IdSet outgoing) {
+    return new Quorum(incoming, outgoing);
   }
 
   /** The quorums of this configuration. */

@@ -25,7 +25,7 @@ class QuorumTest {
     int combinations = 243; // 3 ballots for each of 5 voters
     for (int incoming = 0; incoming < SUBSETS; incoming++) {
       for (int outgoing = 0; outgoing < SUBSETS; outgoing++) {
-        Quorum quorum = new Quorum(idsOf(incoming), idsOf(outgoing));
+        Quorum quorum = Quorum.of(idsOf(incoming), idsOf(outgoing));
         for (int code = 0; code < combinations; code++) {
           Ballot[] ballots = ballotsOf(code);
           VoteResult actual = quorum.result(id -> ballots[(int) id - 1]);
@@ -68,7 +68,7 @@ class QuorumTest {
     int combinations = 1024; // 4 indexes for each of 5 voters
     for (int incoming = 0; incoming < SUBSETS; incoming++) {
       for (int outgoing = 0; outgoing < SUBSETS; outgoing++) {
-        Quorum quorum = new Quorum(idsOf(incoming), idsOf(outgoing));
+        Quorum quorum = Quorum.of(idsOf(incoming), idsOf(outgoing));
         for (int code = 0; code < combinations; code++) {
           int digits = code;
           long actual = quorum.reached(id -> digits >> 2 * (id - 1) & 3);
@@ -107,7 +107,7 @@ class QuorumTest {
 
   @Test
   void aQuorumIsMetByAMajorityOfEachHalf() {
-    Quorum joint = new Quorum(IdSet.of(3, 4, 5), IdSet.of(1, 2, 3));
+    Quorum joint = Quorum.of(IdSet.of(3, 4, 5), IdSet.of(1, 2, 3));
     assertThat(joint.isMetBy(Set.of(2L, 3L, 4L)::contains)).isTrue();
     assertThat(joint.isMetBy(Set.of(3L, 4L, 5L)::contains)).isFalse();
     assertThat(joint.isMetBy(Set.of(1L, 2L, 3L)::contains)).isFalse();
@@ -121,7 +121,7 @@ class QuorumTest {
   @Test
   void anyTwoWinningSetsOverlap() {
     for (int half = 1; half < SUBSETS; half++) {
-      Quorum quorum = new Quorum(idsOf(half), IdSet.EMPTY);
+      Quorum quorum = Quorum.of(idsOf(half), IdSet.EMPTY);
       List<Integer> winners = new ArrayList<>();
       for (int set = 0; set < SUBSETS; set++) {
         int granted = set;

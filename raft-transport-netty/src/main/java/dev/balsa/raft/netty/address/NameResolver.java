@@ -4,7 +4,9 @@ package dev.balsa.raft.netty.address;
 import dev.balsa.raft.spi.dns.HostNames;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -16,7 +18,11 @@ import org.jspecify.annotations.NullMarked;
 public final class NameResolver {
   private final HostNames names;
 
-  public NameResolver(HostNames names) {
+  public NameResolver(Path hostsFile, HostNames.Lookup jvm, LongSupplier nanoTime) {
+    this(new HostNames(hostsFile, jvm, nanoTime));
+  }
+
+  private NameResolver(HostNames names) {
     this.names = names;
   }
 

@@ -4,7 +4,6 @@ package dev.balsa.raft.netty.address;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.spi.dns.HostNames;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -36,9 +35,7 @@ class NameResolverTest {
   @BeforeEach
   void create(@TempDir Path directory) {
     hosts = directory.resolve("hosts");
-    resolver =
-        new NameResolver(
-            new HostNames(hosts, this::jvm, () -> TimeUnit.MILLISECONDS.toNanos(nowMillis)));
+    resolver = new NameResolver(hosts, this::jvm, () -> TimeUnit.MILLISECONDS.toNanos(nowMillis));
   }
 
   /** As InetAddress: caches by exact spelling, an address for 30 s and a failure for 10 s. */

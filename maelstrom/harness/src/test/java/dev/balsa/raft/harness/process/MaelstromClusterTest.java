@@ -83,7 +83,7 @@ class MaelstromClusterTest {
   /**
    * A node that starts slowly must forward the value. With needs-a-peer and awaits-a-peer, the node
    * waits for the value in init. With awaits-a-peer it sends nothing first, so it gets the value
-   * only after half of the init timeout.
+   * only after half of the init timeout. The others have an hour, so that this timer never fires.
    */
   @ParameterizedTest
   @CsvSource({"starts-slowly, n1, PT1H", "needs-a-peer, n0, PT1H", "awaits-a-peer, n0, PT40S"})

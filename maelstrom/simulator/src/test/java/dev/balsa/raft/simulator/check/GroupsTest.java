@@ -122,4 +122,14 @@ class GroupsTest {
     groups.founded(5, founding(9, 2), life, VOTERS);
     assertThat(violations).containsExactly("5 Founding");
   }
+
+  @Test
+  void afterALostLogALeaderOfAnOlderTermBeginsAnotherLife() {
+    lead(5, 1, 7, 2);
+    Groups.Life life = groups.founded(5, founding(7, 2), null, VOTERS);
+    groups.newLog(5, 1);
+
+    assertThat(groups.founded(5, founding(8, 1), life, VOTERS)).isNotSameAs(life);
+    assertThat(violations).isEmpty();
+  }
 }
