@@ -60,6 +60,12 @@ final class ConnectionBackend implements Backend {
   private boolean hasCheckedZone;
   private boolean allowsJdbcDates;
 
+  /** For the copy of an earlier release: the backend of the machine that holds it. */
+  private @Nullable ConnectionBackend newer;
+
+  /** Only in the outermost backend: that of the release that runs the current command. */
+  private ConnectionBackend running = this;
+
   ConnectionBackend(
       SqlDatabase database, BooleanSupplier isInCall, Supplier<Statements> statements) {
     this.database = database;
@@ -68,18 +74,31 @@ final class ConnectionBackend implements Backend {
   }
 
   /**
+   * Makes this the backend of a copy. A data layer that is not frozen with the copy may hold either
+   * connection, so a command's result must not depend on which of them it has used.
+   */
+  void shareCommandsWith(ConnectionBackend owner) {
+    newer = owner;
+  }
+
+  private ConnectionBackend outermost() {
+    return newer == null ? this : newer.outermost();
+  }
+
+  /**
    * Finds a rejection that a library has wrapped. In a command that has not used the connection, a
    * wrapped one still halts the group, as it does in earlier releases.
    */
   <R> R runCommand(Callable<R> command) throws Exception {
-    isUsedByCommand = false;
+    outermost().isUsedByCommand = false;
+    outermost().running = this;
     try {
       return command.call();
     } catch (Exception e) {
       Throwable cause = e;
       for (int depth = 0; cause != null && depth < MAX_CAUSES; depth++) {
         requireNoOutsideFailure(cause);
-        if (isUsedByCommand && cause instanceof RejectedException rejection) {
+        if (outermost().isUsedByCommand && cause instanceof RejectedException rejection) {
           throw rejection;
         }
         String refusal = hasTransactions() ? LibraryRefusals.ofFailure(cause) : null;
@@ -87,7 +106,8 @@ final class ConnectionBackend implements Backend {
           statements.get().requireUsable(); // the first rejection is the command's result
           throw Violation.refused(refusal).toRejection();
         }
-        isUsedByCommand |= cause instanceof SQLFeatureNotSupportedException; // needs no statement
+        outermost().isUsedByCommand |=
+            cause instanceof SQLFeatureNotSupportedException; // needs no statement
         cause = cause.getCause();
       }
       throw e;
@@ -96,7 +116,7 @@ final class ConnectionBackend implements Backend {
 
   /** When a pool opens connections depends on the member, so that must not decide a result. */
   private void requireNoOutsideFailure(Throwable cause) throws SQLException {
-    if (!failuresOutsideCalls.contains(cause)) {
+    if (!outermost().failuresOutsideCalls.contains(cause)) {
       return;
     }
     if (SQL_POOL_FAILURES_HALT.isOn(statements.get().featureLevel())) {
@@ -108,7 +128,7 @@ final class ConnectionBackend implements Backend {
   @Override
   public void onUnsupported(SQLException failure) {
     if (!isInCall()) {
-      failuresOutsideCalls.add(failure);
+      outermost().failuresOutsideCalls.add(failure);
     }
   }
 
@@ -130,7 +150,7 @@ final class ConnectionBackend implements Backend {
           "Balsa's connection works only in apply, onTime, nextDeadline and reads, on the thread that Balsa calls them on; propose a command, or read through RaftNode.read",
           "08003");
     }
-    isUsedByCommand = true;
+    outermost().isUsedByCommand = true;
     maybeWarnOfZone();
     return statements.get().currentIndex();
   }
@@ -340,7 +360,7 @@ final class ConnectionBackend implements Backend {
   @Override
   public void checkJdbcDate() throws SQLException {
     // Also in UTC, because all members must give a command the same result.
-    if (!allowsJdbcDates && statements.get().isInCommand()) {
+    if (!outermost().running.allowsJdbcDates && statements.get().isInCommand()) {
       throw refuse(
           "a java.sql.Timestamp, Date or Time without a Calendar depends on the member's time zone; call allowJdbcDates() in the machine's constructor, or bind a java.time value with setObject");
     }

@@ -76,6 +76,19 @@ record Schema(SqlDatabase database, List<String> steps, List<String> migrated) {
     }
   }
 
+  /** Refuses a copy of the previous release whose commands were written for other tables. */
+  void requireStepsOf(Schema copy, Class<?> machine) {
+    for (int i = 0; i < Math.max(steps.size(), copy.steps.size()); i++) {
+      String own = i < steps.size() ? steps.get(i) : "";
+      String old = i < copy.steps.size() ? copy.steps.get(i) : "";
+      if (!withoutSpace(own).equals(withoutSpace(old))) {
+        throw new IllegalArgumentException(
+            "schema step %s is \"%s\", but in the copy %s it is \"%s\"; restore that step, and make the change in a migration"
+                .formatted(i + 1, own, machine.getName(), old));
+      }
+    }
+  }
+
   /** A new member would run the step first, and then could not replay the refused migration. */
   void requireNoRefusal(int done, boolean hasRefusedMigration) throws SQLException {
     if (hasRefusedMigration) {

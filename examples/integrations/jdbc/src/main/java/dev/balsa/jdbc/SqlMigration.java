@@ -11,8 +11,13 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs the migrations of one raise on a new connection, which must be closed afterwards. It commits
@@ -20,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class SqlMigration implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(JdbcMachine.class);
   private static final int MAX_SHOWN_LENGTH = 200;
 
   /** How SQLite and H2 report rows that do not fit a new or changed column. */
@@ -45,6 +51,9 @@ final class SqlMigration implements AutoCloseable {
 
   private @Nullable SqliteMigration sqlite;
   private boolean hasFilledRows;
+
+  /** When the migration to each version began, in nanoseconds. */
+  private final NavigableMap<Integer, Long> starts = new TreeMap<>();
 
   SqlMigration(SqlDatabase database, Sql sql, SqlClock clock, GroupSettings settings) {
     this(
@@ -85,6 +94,7 @@ final class SqlMigration implements AutoCloseable {
     }
     List<String> oldColumns = generatedColumns();
     for (Migration migration : migrations) {
+      starts.put(migration.version(), System.nanoTime());
       List<SqlText> statements =
           migration.statements().stream()
               .flatMap(text -> database.parse(text).statements().stream())
@@ -106,6 +116,20 @@ final class SqlMigration implements AutoCloseable {
     if (sqlite != null) {
       sqlite.checkForeignKeys();
     }
+  }
+
+  /** Called after the commit. The last migration's time includes that, and the final checks. */
+  void logDurations(long group) {
+    long now = System.nanoTime();
+    starts.forEach(
+        (version, start) -> {
+          Map.Entry<Integer, Long> next = starts.higherEntry(version);
+          LOG.info(
+              "group {}: the migration to application version {} took {} ms",
+              group,
+              version,
+              TimeUnit.NANOSECONDS.toMillis((next == null ? now : next.getValue()) - start));
+        });
   }
 
   private List<String> generatedColumns() throws SQLException {

@@ -95,6 +95,11 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
   private boolean hasWarnedOfWrite;
   private boolean isHalfInstalled;
 
+  /** The releases after and before this one; see {@link #runUntil}. */
+  private @Nullable RocksMachine<?, ?> newer;
+
+  private @Nullable RocksMachine<?, ?> older;
+
   /** Why the pending write must not be committed; null if it may. */
   private @Nullable RocksDBException failure;
 
@@ -115,8 +120,28 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
     options.setWriteBufferSize(4 << 20).setAllowFAllocate(false).setKeepLogFileNum(2);
   }
 
+  @Override
+  protected final Class<?> shareDatabaseWith(TypedDurableStateMachine<?, ?> copy) {
+    if (!(copy instanceof RocksMachine<?, ?> other)) {
+      throw new IllegalArgumentException(
+          "%s has another kind of database than %s; pass runUntil a copy of the previous release"
+              .formatted(copy.getClass().getName(), getClass().getName()));
+    }
+    other.newer = this;
+    older = other;
+    return RocksMachine.class;
+  }
+
+  /** The machine that has the database: this one, unless it is the copy of an earlier release. */
+  private RocksMachine<?, ?> owner() {
+    return newer == null ? this : newer.owner();
+  }
+
   /** The value of a key, including uncommitted changes; null if there is none. */
   protected final byte @Nullable [] get(byte[] key) {
+    if (newer != null) {
+      return newer.get(key);
+    }
     checkQuery();
     try {
       return pending.get(database(), prefixed(DATA, key));
@@ -127,14 +152,14 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
 
   /** Adds a value to the current batch. Only for {@code apply}, {@code onTime} and migrations. */
   protected final void put(byte[] key, byte[] value) throws RocksDBException {
-    beforeWrite(key, value);
-    pending.put(prefixed(DATA, key), value.clone());
+    owner().beforeWrite(key, value);
+    owner().pending.put(prefixed(DATA, key), value.clone());
   }
 
   /** Deletes a key, which need not exist. Only for {@code apply}, {@code onTime} and migrations. */
   protected final void delete(byte[] key) throws RocksDBException {
-    beforeWrite(key);
-    pending.put(prefixed(DATA, key), null);
+    owner().beforeWrite(key);
+    owner().pending.put(prefixed(DATA, key), null);
   }
 
   private void beforeWrite(byte[]... parts) {
@@ -160,7 +185,7 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
 
   @Override
   protected R aroundCommand(Callable<R> command) throws Exception {
-    pending.beginCommand();
+    owner().pending.beginCommand();
     R result;
     try {
       result = command.call();
@@ -175,17 +200,18 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
 
   @Override
   protected void undoRejectedCommand() throws RocksDBException {
-    pending.undoCommand();
+    owner().pending.undoCommand();
   }
 
   @Override
   protected boolean hasDatabaseFailed() {
-    return failure != null;
+    return owner().failure != null;
   }
 
   private void requireNoFailure() throws RocksDBException {
-    if (failure != null) {
-      throw failure;
+    RocksDBException met = owner().failure;
+    if (met != null) {
+      throw met;
     }
   }
 
@@ -201,6 +227,9 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
 
   /** As {@link #scan(byte[], int)}, without the keys below {@code from}, which is a whole key. */
   protected final List<Map.Entry<byte[], byte[]>> scan(byte[] prefix, byte[] from, int limit) {
+    if (newer != null) {
+      return newer.scan(prefix, from, limit);
+    }
     if (limit < 0) {
       throw new IllegalArgumentException("limit must be at least 0, but is " + limit);
     }
@@ -530,11 +559,16 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
 
   @Override
   public void close() {
-    if (options == null) {
-      return;
+    try {
+      if (older != null) {
+        older.close();
+      }
+    } finally {
+      if (options != null) {
+        closeDatabase();
+        options.close();
+      }
     }
-    closeDatabase();
-    options.close();
   }
 
   /** RocksDB does not check its handles: a call on a closed one can crash the JVM. */

@@ -4,6 +4,7 @@ package dev.balsa.raft.spi;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -70,8 +71,16 @@ public interface MigrationControl {
   /** Why the last raise was refused; null if none was, or the group has reached its version. */
   @Nullable String refusal();
 
-  /** Whether this code has migrations, and the group is new and still at version 1. */
+  /**
+   * Whether this code has migrations or {@link #needsFirstRaise}, and the group is new and still at
+   * version 1.
+   */
   boolean awaitsFirstRaise();
+
+  /** Whether the machine's own code runs only above version 1, so that a new group must raise. */
+  default boolean needsFirstRaise() {
+    return false;
+  }
 
   /** The highest version to which a new group raises itself. */
   default int firstRaiseLimit() {
@@ -86,6 +95,9 @@ public interface MigrationControl {
 
   /** Sets what gets true before each migration and false after it, on the applying thread. */
   void observe(Consumer<Boolean> isRunning);
+
+  /** Sets the group and the clock with which each method is logged. Before the start. */
+  default void logAs(long group, LongSupplier nanoClock) {}
 
   /** Leaves all raises to a shard catalog, and lets it know of the migrations. Before the start. */
   void runAsShardOf(MigrationControl catalog);

@@ -2,6 +2,8 @@
 package dev.balsa.raft.service;
 
 import dev.balsa.raft.backup.replay.ReplaySupervisor;
+import dev.balsa.raft.service.release.Release;
+import dev.balsa.raft.service.release.ReleaseTraits;
 import dev.balsa.raft.service.shape.Shapes;
 import dev.balsa.raft.spi.CheckControl;
 import dev.balsa.raft.spi.EntrySkipper;
@@ -9,11 +11,10 @@ import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.MigrationControl;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.spi.UnsupportedVersionException;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -60,6 +61,7 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
   final Migrations migrations;
 
   final TypedMachine<?, ?> machine;
+  private final Shapes shapes;
 
   /** Whether the deadline is checked before each command. The row then has one more byte. */
   private boolean isExact;
@@ -79,6 +81,7 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
 
   Control(TypedMachine<?, ?> machine, Shapes shapes) {
     this.machine = machine;
+    this.shapes = shapes;
     this.settings = new RecordedSettings(shapes, machine::usesFeatureLevel);
     this.gate = new ShapeGate(settings);
     this.migrations = new Migrations(machine);
@@ -86,7 +89,7 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
 
   static Control of(Object machine) {
     if (machine instanceof TypedMachine<?, ?> typed) {
-      return typed.control;
+      return typed.release.owner().control;
     }
     throw new IllegalStateException(
         machine.getClass().getName()
@@ -117,31 +120,6 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
     isNothingDue = false; // nextDeadline may depend on the level
   }
 
-  /** Encodes as all members do, whatever their code: a result's size counts toward the limits. */
-  <T> Codec<T> atVersionInUse(Codec<T> codec) {
-    return new Codec<>() {
-      @Override
-      public void write(T value, DataOutputStream out) throws IOException {
-        out.write(encode(value));
-      }
-
-      @Override
-      public T read(DataInputStream in) throws IOException {
-        return codec.read(in);
-      }
-
-      @Override
-      public byte[] encode(T value) {
-        return codec.encodeForVersion(value, appliedVersion);
-      }
-
-      @Override
-      public T decode(byte[] bytes) throws IOException {
-        return codec.decode(bytes);
-      }
-    };
-  }
-
   @Override
   public Optional<Settings> settingsControl() {
     return Optional.of(settings);
@@ -169,6 +147,61 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
     isNothingDue = !maybeFire(applyWithoutTimer(entry));
   }
 
+  /** The machine or copy that runs commands and timers now; null if that copy was deleted. */
+  @Nullable TypedMachine<?, ?> runningCode() {
+    return machine.release.at(appliedVersion);
+  }
+
+  TypedMachine<?, ?> requireRunningCode() throws IOException {
+    TypedMachine<?, ?> code = runningCode();
+    // Newer rules would give this member other rows than the entry has given the others.
+    if (code == null) {
+      machine.skips.failedIndex = 0; // the entry is valid, so the member stops and offers no skip
+      throw new IOException(
+          "the group uses application version %s here, but %s has the code only from version %s; start it with the copy of the earlier release, by runUntil(%s, copy) in place of runsFrom(%s). This member's data is kept"
+              .formatted(
+                  appliedVersion,
+                  machine.getClass().getName(),
+                  oldestRunnableVersion(),
+                  oldestRunnableVersion(),
+                  oldestRunnableVersion()));
+    }
+    return code;
+  }
+
+  /**
+   * The version from which all code that may yet run this command decodes it; 1 if that holds now.
+   * The group can be raised while the command is on its way into the log. For any thread.
+   */
+  int versionNeededFor(byte[] command) {
+    Release<TypedMachine<?, ?>> newer = machine.release;
+    while (newer.firstVersion() > publishedVersion) {
+      Release<TypedMachine<?, ?>> copy = newer.copy();
+      if (copy == null) {
+        break;
+      } else if (!DecodeCheck.decodes(copy.machine().commandCodec(), command)) {
+        return newer.firstVersion();
+      }
+      newer = copy;
+    }
+    return 1;
+  }
+
+  ReleaseTraits traits() {
+    return new ReleaseTraits(
+        machine.getClass().getName(), supportedVersion(), usesTime(), shapes, migrations.texts());
+  }
+
+  @Override
+  public List<Object> earlierReleases() {
+    return machine.release.chain().stream().skip(1).<Object>map(Release::machine).toList();
+  }
+
+  @Override
+  public int oldestRunnableVersion() {
+    return machine.release.oldestVersion();
+  }
+
   /** Commands share a time entry, and an earlier one may have set a deadline that is overdue. */
   void beforeCommand() throws Exception {
     migrations.onCommand();
@@ -189,7 +222,7 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
   }
 
   private boolean maybeFire(long deadline) throws Exception {
-    if (machine instanceof Timed timed && machine.skips.postpone(deadline) <= time) {
+    if (runningCode() instanceof Timed timed && machine.skips.postpone(deadline) <= time) {
       calls++;
       timed.onTime(Instant.ofEpochMilli(time));
       return true;
@@ -220,7 +253,7 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
   private long nextDeadline() throws Exception {
     calls++;
     Instant deadline =
-        machine instanceof Timed timed ? timed.nextDeadline().orElse(LATEST) : LATEST;
+        runningCode() instanceof Timed timed ? timed.nextDeadline().orElse(LATEST) : LATEST;
     if (!deadline.isBefore(LATEST)) {
       return NO_DEADLINE;
     }
@@ -330,7 +363,7 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
       throw new IllegalArgumentException(
           "supportedVersion() must be at least 1, but is " + supported);
     }
-    return supported;
+    return Math.max(supported, machine.release.firstVersion());
   }
 
   @Override

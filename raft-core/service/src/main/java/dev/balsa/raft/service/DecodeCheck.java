@@ -38,7 +38,13 @@ final class DecodeCheck {
       @Override
       public CompletableFuture<Applied<R>> make(RaftNode<Applied<R>> node) {
         Codec<?> machine = otherCodecOf(node, encoded.codec());
-        return (machine == null ? attempt : ifReadBy(machine, attempt, encoded)).make(node);
+        // Before the raise, the copy of the previous release must decode it too.
+        int needed =
+            node.machineControl().orElse(null) instanceof Control control
+                ? control.versionNeededFor(encoded.payload())
+                : 1;
+        Call.Attempt<R> gated = ShapeGate.guard(attempt, null, encoded.command(), needed);
+        return (machine == null ? gated : ifReadBy(machine, gated, encoded)).make(node);
       }
 
       @Override
@@ -123,7 +129,7 @@ final class DecodeCheck {
   private static <M> @Nullable RejectedException rejectionOfCommand(
       byte[] payload, Codec<M> machine, Control control) throws IOException {
     M command = decode(machine, payload);
-    int required = machine.requiredVersion(command);
+    int required = Math.max(machine.requiredVersion(command), control.versionNeededFor(payload));
     if (required > control.version()) {
       return new RejectedException(
           Reason.VERSION_TOO_LOW,
@@ -140,7 +146,7 @@ final class DecodeCheck {
     return operation instanceof Operation.Version raise ? raise.version() : 0;
   }
 
-  private static boolean decodes(Codec<?> codec, byte[] bytes) {
+  static boolean decodes(Codec<?> codec, byte[] bytes) {
     try {
       var unused = decode(codec, bytes);
       return true;

@@ -5,6 +5,7 @@ import dev.balsa.raft.backup.LoggedCommand.Result;
 import dev.balsa.raft.backup.LoggedCommand.Result.Kind;
 import dev.balsa.raft.backup.replay.Outcome;
 import dev.balsa.raft.backup.replay.ReplaySupervisor;
+import dev.balsa.raft.service.RejectedException.Reason;
 import dev.balsa.raft.service.SessionTable.Admission;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -96,6 +97,9 @@ final class SupervisedReplay<R> {
     } else if (rejection == null) {
       result = new Result(Kind.RETURNED, textOf(applied.value()));
       encoded = encode(applied.value(), result.text());
+    } else if (admittedIndex == index && rejection.reason() == Reason.RESULT_UNREADABLE) {
+      // A copy of an earlier release has run it, so the second replay must run it too.
+      result = new Result(Kind.RETURNED, "a result that this release cannot read");
     } else if (admittedIndex == index && rejection.isResult()) {
       result = new Result(Kind.REJECTED, String.valueOf(rejection.getMessage()));
       encoded = Encoding.bytes(rejection::writeResult);

@@ -2,6 +2,8 @@
 package dev.balsa.raft.service;
 
 import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.service.release.Overrides;
+import dev.balsa.raft.service.release.Release;
 import dev.balsa.raft.service.snapshot.StateScope;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineContext;
@@ -15,6 +17,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.BiConsumer;
@@ -50,9 +53,103 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
   private long openBytes;
   private long maxOpenBytes;
 
+  /** Whether a host or a tool has begun to use this machine, so that its copies are final. */
+  private volatile boolean isInUse;
+
   /** Takes the codecs of the commands and the results. */
   protected TypedDurableStateMachine(Codec<C> commands, Codec<R> results) {
     super(commands, results);
+  }
+
+  /**
+   * Lets an unchanged copy of the previous release run all commands and timers, until the group's
+   * application version is raised to {@code version}. This machine's code then needs no {@link
+   * Versioned#version} checks there. Queries and reports always run this machine's code. Call it
+   * once, in the constructor of a {@code JdbcMachine} or {@code RocksMachine}; see
+   * docs/3-build/versions.md.
+   *
+   * <p>This machine then supports at least {@code version}, and a new group is raised before its
+   * first command. Until the raise, a command that the copy cannot decode is rejected with {@code
+   * VERSION_TOO_LOW}. The copy uses this machine's database, is never opened, and is closed with
+   * this machine.
+   *
+   * <p>A start is refused unless the copy supports exactly {@code version - 1}, and has this
+   * machine's schema, migrations and records up to that version. So a new command needs {@link
+   * Since}. If the copy is {@link Timed}, this machine must be.
+   *
+   * @param version from 2
+   * @param copy a new object of the previous release's machine, whose package was copied under
+   *     another name. It may have a copy of its own
+   * @throws IllegalArgumentException if the copy has another kind of database, or either machine
+   *     overrides a hook for opening, installing, reopening, importing or committing
+   */
+  protected final void runUntil(int version, TypedDurableStateMachine<?, ?> copy) {
+    Objects.requireNonNull(copy, "copy; call runsFrom if it has been deleted");
+    // Its fields and its database would belong to another group.
+    if (copy.isInUse) {
+      throw new IllegalArgumentException(
+          "this %s is already in use; pass runUntil a new object"
+              .formatted(copy.getClass().getName()));
+    }
+    beginAt(version, copy.release);
+    Class<?> base = shareDatabaseWith(copy);
+    new Overrides(getClass(), base).requireNoStateHook(Migration.Action.class);
+    new Overrides(copy.getClass(), base).requireNoStateHook(Migration.Action.class);
+  }
+
+  /**
+   * Takes the place of {@link #runUntil} once the copy is deleted, so that an old log or backup
+   * never runs with this machine's rules. Below {@code version}, the machine then has no deadline,
+   * and a command stops the member with an error that asks for the copy. Call it once, in the
+   * constructor.
+   *
+   * <p>This machine then supports at least {@code version}, and a new group is raised before its
+   * first command.
+   *
+   * @param version from 2
+   */
+  protected final void runsFrom(int version) {
+    beginAt(version, null);
+  }
+
+  private void beginAt(int version, @Nullable Release<TypedMachine<?, ?>> copy) {
+    // A later call would take effect at another log index on each member.
+    if (isInUse || release.isCopy()) {
+      throw new IllegalStateException("call runUntil and runsFrom only in the constructor");
+    }
+    release.beginAt(version, copy);
+  }
+
+  /**
+   * For a base class for a database that supports {@link #runUntil}: lets the copy's reads and
+   * writes go to this machine's database, and this machine's {@code close} call the copy's. Called
+   * in the constructor. The default refuses.
+   *
+   * @return the base class, which alone may override the hooks that open the database
+   * @throws IllegalArgumentException if the copy has another kind of database, or another schema
+   */
+  protected Class<?> shareDatabaseWith(TypedDurableStateMachine<?, ?> copy) {
+    throw new IllegalArgumentException(
+        "runUntil needs a JdbcMachine or a RocksMachine, but %s has a database of its own; ask version() in its place"
+            .formatted(getClass().getName()));
+  }
+
+  @Override
+  final void requireFittingCopies() {
+    if (isInUse) {
+      return;
+    }
+    for (Release<TypedMachine<?, ?>> newer : release.chain()) {
+      Release<TypedMachine<?, ?>> copy = newer.copy();
+      if (copy != null) {
+        newer
+            .machine()
+            .control
+            .traits()
+            .requireFit(copy.machine().control.traits(), newer.firstVersion());
+      }
+    }
+    isInUse = true;
   }
 
   /** As {@link DurableStateMachine#open}: returns the stored index, 0 for a new database. */
@@ -165,18 +262,7 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
   }
 
   private boolean overrides(String method, Class<?>... parameters) {
-    for (Class<?> type = getClass();
-        type != null && type != TypedDurableStateMachine.class;
-        type = type.getSuperclass()) {
-      try {
-        var unused = type.getDeclaredMethod(method, parameters);
-        return true;
-      } catch (NoSuchMethodException | LinkageError e) {
-        // Reflection fails if another method names a class that is absent, which is legal.
-        LOG.trace("{} has no usable {}", type, method, e);
-      }
-    }
-    return false;
+    return new Overrides(getClass(), TypedDurableStateMachine.class).has(method, parameters);
   }
 
   /**
@@ -307,6 +393,13 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
 
   @Override
   public final long open(MachineContext context) throws IOException {
+    // Its writes would go to its owner's database.
+    if (release.isCopy()) {
+      throw new IllegalStateException(
+          "this %s was passed to runUntil, and cannot run by itself; create a new one"
+              .formatted(getClass().getName()));
+    }
+    requireFittingCopies();
     // Unit tests of a machine that does not use its context pass null.
     if (context != null) {
       checks.onCorruption = context::reportFailure;

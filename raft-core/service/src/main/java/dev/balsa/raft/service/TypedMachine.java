@@ -5,11 +5,14 @@ import dev.balsa.raft.backup.replay.ReplaySupervisor;
 import dev.balsa.raft.health.Calls;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.RejectedException.Reason;
+import dev.balsa.raft.service.release.Release;
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shapes;
 import dev.balsa.raft.spi.EntrySkipper;
 import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -38,6 +41,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
   final Control control;
   final Skips<R> skips;
   final Checks checks = new Checks(this);
+  final Release<TypedMachine<?, ?>> release = new Release<>(this);
   boolean isChanging;
 
   /** A batch is being applied, or has failed and left a part of its changes. */
@@ -50,7 +54,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
   private @Nullable SupervisedReplay<R> supervised;
 
   private final Codec<C> commands;
-  private final Codec<R> storedResults;
+  private final Codec<R> results;
   private final AtomicReference<@Nullable ManagedSession<C, R>> managedSession =
       new AtomicReference<>();
   private long entryIndex;
@@ -64,13 +68,12 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
 
   TypedMachine(Codec<C> commands, Codec<R> results, Shape state) {
     this.commands = Objects.requireNonNull(commands, "commands");
-    Objects.requireNonNull(results, "results");
+    this.results = Objects.requireNonNull(results, "results");
     this.control =
         new Control(
             this,
             Shapes.of(DerivedCodecs.shapeOf(commands), DerivedCodecs.shapeOf(results), state));
-    this.storedResults = control.atVersionInUse(results);
-    this.table = new SessionTable<>(storedResults);
+    this.table = new SessionTable<>(new TableResults());
     this.skips = new Skips<>(table, control, commands);
   }
 
@@ -128,7 +131,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
    * replaced. False in a read, whose writes would reach one replica alone.
    */
   protected final boolean isStateChangeInProgress() {
-    return isChanging;
+    return release.owner().isChanging;
   }
 
   /**
@@ -136,7 +139,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
    * first. It shows a base class for a database where one call of {@code onTime} ends.
    */
   protected final long currentEntryIndex() {
-    return entryIndex;
+    return release.owner().entryIndex;
   }
 
   /**
@@ -144,7 +147,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
    * It is 0 until the group's first time entry.
    */
   protected final long replicatedTimeMillis() {
-    return control.now();
+    return release.owner().control.now();
   }
 
   /**
@@ -152,7 +155,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
    * nextDeadline}, it cannot affect the replicated state.
    */
   protected final boolean isClientReadInProgress() {
-    return control.isReading;
+    return release.owner().control.isReading;
   }
 
   /**
@@ -161,7 +164,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
    */
   @SuppressWarnings("ReferenceEquality") // threads have no other equality
   protected final boolean isMachineCallOnThisThread() {
-    return control.caller == Thread.currentThread();
+    return release.owner().control.caller == Thread.currentThread();
   }
 
   /**
@@ -170,7 +173,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
    * reset what belongs to one call. It differs between members. Only for the calling thread.
    */
   protected final long currentMachineCallNumber() {
-    return control.calls;
+    return release.owner().control.calls;
   }
 
   /** Kept here, so that a handle per request does not open a session per request. Any thread. */
@@ -208,12 +211,17 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
               + " is a proxy, whose fields are not those of the state machine; pass the machine itself."
               + " In Spring, move annotations such as @Async, @Timed and @Transactional to another bean, and exclude the machine from aspects");
     }
+    requireFittingCopies();
     return Optional.of(control);
   }
 
+  /** Not in the constructor, because it calls methods of the subclass. Any thread. */
+  void requireFittingCopies() {}
+
+  /** Encodes as all members do, whatever their code: a result's size counts toward the limits. */
   @SuppressWarnings("unchecked") // the caller has it from this machine
   final byte[] encodeResult(Object result) {
-    return storedResults.encode((R) result);
+    return results.encodeForVersion((R) result, release.owner().control.appliedVersion);
   }
 
   final void supervise(ReplaySupervisor supervisor) {
@@ -238,16 +246,21 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
     try {
       operation = Operation.CODEC.decode(entry);
     } catch (IOException e) {
-      return onUndecodable(index, e);
+      return onUndecodable(Objects.requireNonNullElse(control.runningCode(), this), index, e);
     }
     if (operation instanceof Operation.Command carrier) {
+      TypedMachine<?, ?> code = control.requireRunningCode();
       control.beforeCommand();
-      return applyCommand(carrier, index);
+      return applyCommand(code, carrier, index);
     }
     if (operation instanceof Operation.Skip skip) {
       return skips.apply(skip, index);
     }
     if (operation instanceof Operation.Time time) {
+      // A rewind replays another program's log, in which this entry may have called onTime.
+      if (supervised != null && this instanceof Timed) {
+        var unused = control.requireRunningCode();
+      }
       appliedType = this instanceof Timed ? Timed.class : null;
       control.apply(time);
     } else if (operation instanceof Operation.Check check) {
@@ -271,10 +284,13 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
     return Applied.control(index, 0, null);
   }
 
-  private Applied<R> applyCommand(Operation.Command carrier, long index) throws Exception {
-    C command;
+  /** {@code code} is this machine, or the copy that runs at the group's version. */
+  @SuppressWarnings({"unchecked", "ReferenceEquality"}) // a copy's result is converted at the end
+  private <D> Applied<R> applyCommand(
+      TypedMachine<D, ?> code, Operation.Command carrier, long index) throws Exception {
+    D command;
     try {
-      command = carrier.payload().decode(commands);
+      command = carrier.payload().decode(code.commands);
     } catch (IOException | StackOverflowError e) {
       if (table.wasSkipped(carrier)) {
         // A retry. The table answers it without the command.
@@ -286,26 +302,76 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
             });
       }
       if (e instanceof IOException undecodable) {
-        Applied<R> skipped = onUndecodable(index, undecodable);
+        Applied<R> skipped = onUndecodable(code, index, undecodable);
         // It must use up its number, or the session's later commands could never run.
         return table.isInOrderedSession(carrier) ? skips.storeAsSkipped(carrier, index) : skipped;
       }
       throw e;
     }
     control.settings.onState();
-    SessionTable.Execution<R> execution = () -> execute(command, index);
-    return supervised == null
-        ? table.applyCommand(carrier, index, execution)
-        : supervised.applyCommand(carrier, index, execution);
+    SessionTable.Execution<R> execution = () -> (R) execute(code, command, index);
+    Applied<R> applied =
+        supervised == null
+            ? table.applyCommand(carrier, index, execution)
+            : supervised.applyCommand(carrier, index, execution);
+    return code == this ? applied : withOwnResult(applied, index);
   }
 
-  private R execute(C command, long index) throws Exception {
+  /** Converts the result of a copy for this release's callers. The stored bytes stay the copy's. */
+  private Applied<R> withOwnResult(Applied<R> applied, long index) {
+    if (applied.rejection != null || applied.isDuplicate() || applied.value() == null) {
+      return applied;
+    }
+    try {
+      R own = results.decode(encodeRunningResult(applied.value()));
+      return Applied.of(own, index, false, applied.clock);
+    } catch (IOException | RuntimeException | StackOverflowError e) {
+      // The state does not depend on the answer, and the members of the old release go on.
+      String why =
+          "the command was applied at index %s by the previous release's code, but this release cannot read its result (%s); let the result's constructor accept the old values"
+              .formatted(index, e);
+      return Applied.rejected(
+          new RejectedException(Reason.RESULT_UNREADABLE, why), index, applied.clock);
+    }
+  }
+
+  private byte[] encodeRunningResult(Object result) {
+    return Objects.requireNonNull(control.runningCode()).encodeResult(result);
+  }
+
+  /**
+   * The session table stores a result as the code that returned it encodes it, because this
+   * release's records may trim or refuse a value. It answers retries with this release's records.
+   */
+  private final class TableResults implements Codec<R> {
+    @Override
+    public void write(R value, DataOutputStream out) throws IOException {
+      out.write(encode(value));
+    }
+
+    @Override
+    public R read(DataInputStream in) throws IOException {
+      return results.read(in);
+    }
+
+    @Override
+    public byte[] encode(R value) {
+      return encodeRunningResult(value);
+    }
+
+    @Override
+    public R decode(byte[] bytes) throws IOException {
+      return results.decode(bytes);
+    }
+  }
+
+  private <D, S> S execute(TypedMachine<D, S> code, D command, long index) throws Exception {
     appliedType = Calls.typeOf(command);
     control.calls++;
     checks.onCommand(index);
     table.replays.beginCommand();
     try {
-      return aroundCommand(() -> applyAndBlame(command, index));
+      return code.aroundCommand(() -> applyAndBlame(code, command, index));
     } catch (Exception failure) {
       if (!(failure instanceof RejectedException e) || !e.isForApply) {
         table.replays.onThrown(index);
@@ -319,7 +385,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
         throw new IllegalStateException(
             "apply has rejected the command, which needs the preset and feature level 3: " + e, e);
       }
-      undoRejectedCommand();
+      code.undoRejectedCommand();
       table.replays.onRejected(e.code());
       throw new SessionTable.Undone(e.asResult());
     } finally {
@@ -327,9 +393,9 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
     }
   }
 
-  private R applyAndBlame(C command, long index) throws Exception {
+  private <D, S> S applyAndBlame(TypedMachine<D, S> code, D command, long index) throws Exception {
     try {
-      return apply(command, index);
+      return code.apply(command, index);
     } catch (Exception e) {
       ownFailure = hasDatabaseFailed() || Skips.hasForeignCause(e) ? null : e;
       throw e;
@@ -354,8 +420,8 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
    */
   protected final void recordWriteForReplay(@Nullable Object... parts) {
     // The application may react to a storage error, which a replay will not meet.
-    if (!hasDatabaseFailed()) {
-      table.replays.onWrite(parts);
+    if (!release.owner().hasDatabaseFailed()) {
+      release.owner().table.replays.onWrite(parts);
     }
   }
 
@@ -377,7 +443,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
 
   /** The group's replicated settings, as of the entry that is being applied. */
   protected final GroupSettings groupSettings() {
-    return control.settings.current();
+    return release.owner().control.settings.current();
   }
 
   /**
@@ -454,9 +520,10 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
     return String.join(";", migration.statements());
   }
 
-  private Applied<R> onUndecodable(long index, IOException cause) throws IOException {
+  private Applied<R> onUndecodable(TypedMachine<?, ?> code, long index, IOException cause)
+      throws IOException {
     // Other members may have applied it, so skipping it unasked could make this one diverge.
-    if (!skipsUndecodable(index)) {
+    if (!skipsUndecodable(index) && !code.skipsUndecodable(index)) {
       throw new IOException(
           "the command does not decode (%s). It stays in the log: restart this member with a version that reads it, or, if no member can, return true from skipsUndecodable(%s) on all of them"
               .formatted(cause, index),

@@ -49,12 +49,15 @@ final class ShardMigration {
     return migrations != null && migrations.digest(version) != MigrationControl.NONE;
   }
 
-  /** Whether no shard has served yet, and the catalog is below a version that has a migration. */
+  /**
+   * Whether no shard has served yet, and the catalog is below a version that has a migration, or
+   * from which the machine's own code runs.
+   */
   boolean isServiceNew() {
     int supported = cluster.catalog().supportedVersion();
     return cluster.node().applicationVersion() < supported
-        && MIGRATIONS.isOn(cluster.wantedLevel())
-        && isNeededFor(supported)
+        && ((MIGRATIONS.isOn(cluster.wantedLevel()) && isNeededFor(supported))
+            || (migrations != null && migrations.needsFirstRaise()))
         && cluster.catalog().shards.values().stream().allMatch(ShardMigration::isNew);
   }
 

@@ -762,7 +762,14 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
                           machine.getClass().getName()
                               + " must be a typed state machine, or forward machineControl() to one"))
               .supportedVersion();
-      if (supported < stated) {
+      boolean needsRaise =
+          machine
+              .machineControl()
+              .flatMap(MachineControl::migrationControl)
+              .filter(MigrationControl::needsFirstRaise)
+              .isPresent();
+      // With a lower version on the builder, no raise could ever reach the machine's own code.
+      if (supported < stated || (supported > stated && needsRaise)) {
         throw new IllegalArgumentException(
             "Shards.Builder.supportedVersion is %s, but %s supports version %s; make them equal"
                 .formatted(stated, machine.getClass().getName(), supported));

@@ -24,9 +24,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * On the leader of a new group whose machine has migrations: raises the application version to the
- * highest that all members support. {@link SettingsRecorder} keeps commands waiting until then.
- * Each leader makes one attempt, so a refused migration is tried again after it was corrected.
+ * On the leader of a new group whose machine has migrations or an earlier release: raises the
+ * application version to the highest that all members support. {@link SettingsRecorder} keeps
+ * commands waiting until then. Each leader makes one attempt, so a refused migration is tried again
+ * after it was corrected.
  *
  * <p><b>Threads.</b> The loop's alone. Times are in ticks.
  */
@@ -77,6 +78,7 @@ public final class FirstRaise implements GroupPart {
     this.control = control;
     this.wake = wake;
     this.isWaiting = polls.migrations.awaitsFirstRaise();
+    polls.migrations.logAs(group.id(), context.clock::nanoTime);
   }
 
   /** Whether this member leads, and must append no command yet. */
@@ -97,7 +99,8 @@ public final class FirstRaise implements GroupPart {
     if (!MIGRATIONS.isOn(members.featureLevel())) {
       boolean isLevelOpen =
           !LevelsInUse.isDecided(members) || (members.featureLevel() == 0 && !members.isBound());
-      return isLevelOpen && group.ticks() < levelDueAt;
+      // A command at version 1 would run a frozen copy, or stop a member that has deleted it.
+      return isLevelOpen && (group.ticks() < levelDueAt || polls.migrations.needsFirstRaise());
     }
     // Ahead of the settings, after which the group would no longer look new. The second look at the
     // machine sees what it has applied since the first.
