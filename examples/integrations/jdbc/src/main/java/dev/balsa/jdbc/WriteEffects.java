@@ -18,7 +18,7 @@ import org.sqlite.SQLiteException;
  */
 @NullMarked
 final class WriteEffects {
-  /** At these, SQLite undoes the whole statement, unless a conflict clause says otherwise. */
+  /** At these, SQLite undoes the whole statement, but for conflict clauses and keys' actions. */
   private static final Set<SQLiteErrorCode> ABORTS =
       Set.of(
           SQLiteErrorCode.SQLITE_CONSTRAINT_UNIQUE,
@@ -39,8 +39,9 @@ final class WriteEffects {
    * @param isPlain whether a statement changes only rows that it counts, and those that depend on
    *     them
    * @param hasSequences whether an insert that is ignored can still advance a sequence
+   * @param hasKeyActions whether a foreign key has an action other than NO ACTION
    */
-  private record Traits(boolean isPlain, boolean hasSequences) {}
+  private record Traits(boolean isPlain, boolean hasSequences, boolean hasKeyActions) {}
 
   WriteEffects(SqlDatabase database, Sql sql, Journal journal) {
     this.database = database;
@@ -76,7 +77,11 @@ final class WriteEffects {
               || (schema().hasSequences && text.containsAny("INSERT"));
       return result;
     } catch (SQLiteException e) {
-      if (ABORTS.contains(e.getResultCode()) && !statement.text().containsAny("REPLACE")) {
+      // SQLite expects an action to satisfy its key, and so keeps nothing to undo the statement
+      // with. The key still fails if the action misses a child whose column has another type.
+      if (ABORTS.contains(e.getResultCode())
+          && !schema().hasKeyActions
+          && !statement.text().containsAny("REPLACE")) {
         journal.forget(values); // or a later undo would fail when it repeats this write
         mayHaveChanged = false;
       }
@@ -95,7 +100,9 @@ final class WriteEffects {
               texts.stream()
                   .noneMatch(
                       text -> text.containsAny("TRIGGER", "VIRTUAL", "CONFLICT", "DEFERRED")),
-              texts.stream().anyMatch(text -> text.containsAny("AUTOINCREMENT")));
+              texts.stream().anyMatch(text -> text.containsAny("AUTOINCREMENT")),
+              // Outside triggers, SET can only begin SET NULL or SET DEFAULT.
+              texts.stream().anyMatch(text -> text.containsAny("CASCADE", "RESTRICT", "SET")));
     }
     return schema;
   }

@@ -10,6 +10,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.SplittableRandom;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -17,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A rejection that skips its undo must leave what the real undo leaves. */
@@ -46,6 +49,23 @@ class WriteEffectsTest {
           "DELETE FROM words WHERE rowid = #",
           "INSERT @ INTO p (u) VALUES (#) RETURNING id");
 
+  private static final List<String> ACTIONS =
+      List.of("CASCADE", "SET NULL", "SET DEFAULT", "RESTRICT", "NO ACTION");
+  private static final List<String> KEY_TYPES =
+      List.of("INTEGER", "BIGINT", "NUMERIC", "REAL", "TEXT", "TEXT COLLATE NOCASE", "");
+  private static final List<String> KEY_FORMS = List.of("%s", "'%s'", "'0%s'", "%s.0");
+
+  /** Each # stands for a small number in one of the forms. */
+  private static final List<String> KEY_WRITES =
+      List.of(
+          "INSERT INTO p VALUES (#, #)",
+          "INSERT INTO p VALUES (#, #) ON CONFLICT (u) DO UPDATE SET id = #",
+          "INSERT INTO c (p) VALUES (#)",
+          "INSERT INTO c (p) VALUES (#), (#)",
+          "UPDATE p SET id = # WHERE id = #",
+          "DELETE FROM p WHERE id = #",
+          "DELETE FROM p");
+
   @TempDir Path root;
   private final Replica.Log log = new Replica.Log();
 
@@ -73,8 +93,9 @@ class WriteEffectsTest {
                 seed % 2 == 0 ? "AUTOINCREMENT" : "",
                 kind < 5 ? "ON CONFLICT " + CLAUSES.get(kind) : ""));
     schema.add(
-        "CREATE TABLE c (id INTEGER PRIMARY KEY, p INTEGER NOT NULL REFERENCES p ON UPDATE CASCADE ON DELETE %s)"
-            .formatted(List.of("CASCADE", "SET NULL", "NO ACTION").get(seed % 3)));
+        "CREATE TABLE c (id INTEGER PRIMARY KEY, p INTEGER NOT NULL REFERENCES p %s)"
+            .formatted(
+                seed / 13 % 2 == 0 ? "" : "ON UPDATE CASCADE ON DELETE " + ACTIONS.get(seed % 3)));
     schema.add("CREATE TABLE audit (n)");
     schema.add(
         kind == 5 ? "CREATE VIRTUAL TABLE words USING fts5(body)" : "CREATE TABLE words (body)");
@@ -93,16 +114,49 @@ class WriteEffectsTest {
         .replaceAll(any -> "" + random.nextInt(8));
   }
 
+  private static String pick(Random random, List<String> choices) {
+    return choices.get(random.nextInt(choices.size()));
+  }
+
+  /** A parent and a child whose key columns have random types. */
+  private static List<String> keySchemaOf(int seed, Random random) {
+    String action = ACTIONS.get(seed % ACTIONS.size());
+    return List.of(
+        "CREATE TABLE p (id %s PRIMARY KEY, u UNIQUE)".formatted(pick(random, KEY_TYPES)),
+        "CREATE TABLE c (id INTEGER PRIMARY KEY, p %s REFERENCES p ON DELETE %s ON UPDATE %s)"
+            .formatted(pick(random, KEY_TYPES), action, action),
+        "CREATE TABLE touched (n)",
+        "INSERT INTO touched VALUES (0)");
+  }
+
+  private static String keyWrite(Random random) {
+    return Pattern.compile("#")
+        .matcher(pick(random, KEY_WRITES))
+        .replaceAll(any -> pick(random, KEY_FORMS).formatted(random.nextInt(3)));
+  }
+
   @ParameterizedTest
   @MethodSource("seeds")
   @Tag("slow")
   void theShortcutEqualsTheRealUndo(int seed) throws IOException {
     Random random = new Random(seed);
-    try (Replica fast = start("fast", schemaOf(seed));
-        Replica undoing = start("undoing", schemaOf(seed))) {
+    assertEqualsTheRealUndo(schemaOf(seed), random, () -> write(random));
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  @Tag("slow")
+  void theShortcutEqualsTheRealUndoWithKeysOfMixedTypes(int seed) throws IOException {
+    Random random = new Random(new SplittableRandom(seed).nextLong());
+    assertEqualsTheRealUndo(keySchemaOf(seed, random), random, () -> keyWrite(random));
+  }
+
+  private void assertEqualsTheRealUndo(List<String> schema, Random random, Supplier<String> write)
+      throws IOException {
+    try (Replica fast = start("fast", schema);
+        Replica undoing = start("undoing", schema)) {
       for (int round = 1; round <= 120; round++) {
-        List<String> writes =
-            Stream.generate(() -> write(random)).limit(1 + random.nextInt(2)).toList();
+        List<String> writes = Stream.generate(write).limit(1 + random.nextInt(2)).toList();
         boolean rejects = random.nextInt(3) == 0;
         Replica.Body command =
             replica -> {
@@ -116,6 +170,13 @@ class WriteEffectsTest {
               return counts + " " + replica.rows("SELECT last_insert_rowid()");
             };
         assertThat(fast.run(command)).as("%s", writes).isEqualTo(undoing.run(command));
+        for (String table : List.of("p", "c")) {
+          // A later undo can restore a lost row before the hashes are compared.
+          String select = "SELECT quote(id) FROM " + table + " ORDER BY rowid";
+          assertThat(fast.rows(select))
+              .as("%s in %s", writes, schema)
+              .isEqualTo(undoing.rows(select));
+        }
         if (round % 15 == 0) {
           assertThat(fast.hash()).as("round %s", round).isEqualTo(undoing.hash());
         }
@@ -123,9 +184,36 @@ class WriteEffectsTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "ON DELETE CASCADE, DELETE FROM p WHERE id = 1",
+    "on delete set null, DELETE FROM p",
+    "ON UPDATE CASCADE, UPDATE p SET id = 2 WHERE id = 1",
+    "ON UPDATE SET NULL, UPDATE p SET id = 2"
+  })
+  void aWriteWhoseActionMissesAChildChangesNoRow(String action, String write) throws IOException {
+    List<String> schema =
+        List.of(
+            "CREATE TABLE p (id BIGINT PRIMARY KEY)",
+            "CREATE TABLE c (p REFERENCES p " + action + ")");
+    try (Replica replica = start("one", schema)) {
+      replica.write("INSERT INTO p VALUES (1)");
+      replica.write("INSERT INTO c VALUES ('1'), (1)");
+
+      assertThat(replica.write(write)).startsWith("CONSTRAINT_VIOLATED");
+
+      assertThat(replica.rows("SELECT id FROM p")).containsExactly("1");
+      assertThat(replica.rows("SELECT quote(p) FROM c")).containsExactly("'1'", "1");
+    }
+  }
+
   @Test
   void aRejectionWithoutAChangeRepeatsNoEarlierWrite() throws IOException {
-    try (Replica replica = start("one", schemaOf(9))) {
+    List<String> schema =
+        List.of(
+            "CREATE TABLE p (id INTEGER PRIMARY KEY, u INTEGER UNIQUE)",
+            "CREATE TABLE c (p INTEGER REFERENCES p ON DELETE NO ACTION)");
+    try (Replica replica = start("one", schema)) {
       replica.write("INSERT INTO p VALUES (1, 1)");
       List<String> changes = replica.rows("SELECT total_changes()");
 
