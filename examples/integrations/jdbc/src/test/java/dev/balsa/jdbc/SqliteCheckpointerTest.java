@@ -16,13 +16,15 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.sqlite.SQLiteConnection;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
 
@@ -117,8 +119,7 @@ class SqliteCheckpointerTest {
   @Test
   void aFailedSyncCountsAsCorruption() {
     var failure = new SQLiteException("disk I/O error", SQLiteErrorCode.SQLITE_IOERR_FSYNC);
-    assertThat(SqliteCheckpointer.faultOf(directory, failure))
-        .isInstanceOf(CorruptDataException.class);
+    assertThat(WalCopier.faultOf(directory, failure)).isInstanceOf(CorruptDataException.class);
   }
 
   @ParameterizedTest
@@ -149,19 +150,66 @@ class SqliteCheckpointerTest {
           commit.call();
         }
       }
-      // The driver locks a connection for each statement, so this holds up the background rounds.
-      Field background = SqliteCheckpointer.class.getDeclaredField("background");
-      background.setAccessible(true);
-      synchronized (
-          ((Sql) background.get(checkpointer))
-              .connection()
-              .unwrap(SQLiteConnection.class)
-              .getDatabase()) {
+      synchronized (lockOfRounds(checkpointer)) {
         long before = Files.size(file);
         sql.execute("INSERT INTO t VALUES (99, 0, 0)");
         assertThat(commit.call()).isEqualTo(before);
       }
       await(() -> commit.call() > 40_000_000);
+    }
+  }
+
+  /** Each background round holds this lock, so taking it delays them as a slow disk would. */
+  private static Object lockOfRounds(SqliteCheckpointer checkpointer)
+      throws ReflectiveOperationException {
+    Field copier = SqliteCheckpointer.class.getDeclaredField("copier");
+    copier.setAccessible(true);
+    return copier.get(checkpointer);
+  }
+
+  /** Makes the round that the next commit starts take 300 ms longer. */
+  private static void delayNextRound(Object lock) {
+    Semaphore isLocked = new Semaphore(0);
+    Runnable delay =
+        () -> {
+          synchronized (lock) {
+            isLocked.release();
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(300));
+          }
+        };
+    new Thread(delay).start();
+    isLocked.acquireUninterruptibly();
+  }
+
+  /** A busy writer adds over 1,000 pages during each round, so that few are never left. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 4_200_000})
+  @Tag("slow")
+  void theWalRestartsSoonAfterAReaderAlthoughEachRoundIsSlow(int bytesPerCommit) throws Exception {
+    Path file = directory.resolve("state.sqlite");
+    try (Sql sql = SqlDatabase.sqlite().connect(file);
+        var checkpointer =
+            new SqliteCheckpointer(sql, file, failure -> {}, () -> true, new DatabaseNotes())) {
+      sql.execute(TABLE);
+      sql.commit();
+      try (Sql reader = SqlDatabase.sqlite().connect(file)) {
+        assertThat(reader.strings("SELECT id FROM t")).isEmpty();
+        sql.execute("INSERT INTO t VALUES (0, 0, zeroblob(60000000))");
+        sql.commit();
+        checkpointer.afterCommit(); // at twice the target, it waits for a round
+      }
+      WalCopier copier = (WalCopier) lockOfRounds(checkpointer);
+      long backlog = WalCopier.pagesOf(sql).written();
+
+      for (int commits = 0; WalCopier.pagesOf(sql).written() >= backlog; commits++) {
+        assertThat(commits).isLessThan(8);
+        delayNextRound(copier);
+        checkpointer.afterCommit();
+        sql.update("INSERT INTO t (content) VALUES (zeroblob(?))", bytesPerCommit);
+        copier.awaitRound();
+        Thread.sleep(commits == 0 ? 400 : 0); // the pause after a round that a reader has held
+        sql.commit();
+      }
     }
   }
 
