@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.raft.model.Refusal;
+import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.query.ReportScope;
 import dev.balsa.raft.spi.Report;
+import java.io.IOException;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Function;
@@ -27,13 +30,28 @@ record SqlReport<T extends @Nullable Object>(
 
   @Override
   public Optional<Detached<T>> detach(Runnable onStateGone) {
-    if (statements.get().guard() != null) {
-      commit.run();
-    }
-    return statements
-        .get()
-        .openReport(onStateGone)
+    return open(onStateGone)
         .map(connection -> new Detached<>(answerFrom(connection), connection::close));
+  }
+
+  private Optional<ReportConnection> open(Runnable onStateGone) {
+    try {
+      if (statements.get().guard() != null) {
+        commit.run();
+      }
+      return statements.get().openReport(onStateGone);
+    } catch (IllegalStateException e) {
+      IOException fault = database.faultIn(e);
+      if (fault == null) {
+        throw e;
+      }
+      // With the write buffer, this commit can be the first to meet a full disk. The fault is this
+      // member's and not the report's, so the client may repeat it.
+      String why =
+          "this replica's database cannot begin a report (%s); retry, or use another member"
+              .formatted(fault.getMessage());
+      throw new RefusedException(new Refusal(Refusal.Reason.RESTORING, 0, why));
+    }
   }
 
   private Supplier<T> answerFrom(SqlReader.Source source) {

@@ -14,8 +14,10 @@ import dev.balsa.raft.shard.ManualShards;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.spi.Report;
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -242,5 +244,49 @@ class ReportsTest {
       assertThat(report(reader -> number(reader, COUNT)).get()).isEqualTo(rows);
     }
     assertThat(uncommittedReads).isPositive();
+  }
+
+  @Test
+  void aReportWhoseCommitMeetsAFullDiskIsRefusedAndCanBeRetried() throws Exception {
+    Scripted machine = new Scripted(SqlDatabase.sqlite(), List.of(TABLE));
+    machine.useWriteBuffer();
+    group = SoleMember.start(root, machine, options -> {});
+    var open = machine.machineControl().orElseThrow().transactions().orElseThrow();
+    Field statements = JdbcMachine.class.getDeclaredField("statements");
+    statements.setAccessible(true);
+    Sql sql = ((Statements) statements.get(machine)).sql;
+    Function<Scripted, Report<Long>> onFullDisk =
+        any -> {
+          if (open.uncommittedBytes() > 0) {
+            failCommits(sql);
+          }
+          return machine.sqlReport(reader -> number(reader, COUNT));
+        };
+
+    long rows = 0;
+    Throwable failure;
+    do { // the host may have committed before the report
+      group.execute(INSERT).get();
+      rows++;
+      failure = catchThrowable(group.node().report(() -> onFullDisk.apply(machine))::get);
+    } while (failure == null);
+
+    assertThat(RaftException.from(failure).reasonName()).isEqualTo("RESTORING");
+    assertThat(
+            awaitSuccess(
+                () -> report(reader -> number(reader, COUNT)).get(),
+                e -> RaftException.from(e).isRetryable()))
+        .isEqualTo(rows);
+  }
+
+  /** SQLite reports a full disk when a commit needs more pages than this limit. */
+  private static void failCommits(Sql sql) {
+    try {
+      sql.execute(
+          "CREATE TEMP TRIGGER filling AFTER UPDATE ON balsa_state BEGIN INSERT INTO t VALUES (zeroblob(1000000)); END");
+      var unused = SqliteSpace.number(sql, "PRAGMA max_page_count = 100");
+    } catch (SQLException e) {
+      throw new AssertionError(e);
+    }
   }
 }
