@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 final class SqlMigration implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(JdbcMachine.class);
+  private static final Logger LOG = LoggerFactory.getLogger(SqlMigration.class);
   private static final int MAX_SHOWN_LENGTH = 200;
 
   /** How SQLite and H2 report rows that do not fit a new or changed column. */

@@ -160,14 +160,24 @@ final class RewindCluster implements AutoCloseable {
     } while (work > 0);
   }
 
+  /** Drops a member that has ended by itself. */
+  void forget(long id) {
+    until(node(id).host().terminated()::isDone);
+    nodes.remove(id);
+  }
+
   void stop(long id) {
     node(id).host().shutdown();
     await(node(id).host().terminated());
     nodes.remove(id);
   }
 
+  void stopAll() {
+    List.copyOf(nodes.keySet()).forEach(this::stop);
+  }
+
   @Override
   public void close() {
-    List.copyOf(nodes.keySet()).forEach(this::stop);
+    stopAll();
   }
 }

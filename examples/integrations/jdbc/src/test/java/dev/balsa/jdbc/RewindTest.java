@@ -58,7 +58,7 @@ class RewindTest {
   private int outputs;
   private final List<String> progress = new ArrayList<>();
 
-  private record Context(long clusterId, long group, MemberId member, Path directory)
+  record Context(long clusterId, long group, MemberId member, Path directory)
       implements MachineContext {}
 
   @BeforeEach

@@ -160,6 +160,42 @@ class ShardedMigrationTest {
     }
   }
 
+  private Shards<String, Long, Stamps> deployStamps(int oldest, int release, int stated)
+      throws Exception {
+    startHost();
+    return Shards.<String, Long, Stamps>on(host, Codec.STRING, id -> Stamps.chain(oldest, release))
+        .supportedVersion(stated)
+        .start();
+  }
+
+  private static long releaseThatRuns(Shards<String, Long, Stamps> service, long shard)
+      throws Exception {
+    return get(service.client(shard).proposeOnce(UUID.randomUUID().toString(), "a")).value();
+  }
+
+  @Test
+  void shardsRunTheCopyUntilTheRaiseAndANewServiceNeedsNone() throws Exception {
+    Shards<String, Long, Stamps> service = deployStamps(2, 2, 2);
+    get(service.create(1, Set.of(1L)));
+    assertThat(releaseThatRuns(service, 1)).isEqualTo(2);
+
+    service = deployStamps(2, 3, 3);
+    get(service.create(2, Set.of(1L)));
+    assertThat(List.of(releaseThatRuns(service, 1), releaseThatRuns(service, 2))).containsOnly(2L);
+    get(service.raiseVersion(3));
+    assertThat(List.of(releaseThatRuns(service, 1), releaseThatRuns(service, 2))).containsOnly(3L);
+  }
+
+  @Test
+  void aHostThatCouldNeverRaiseToTheMachinesOwnCodeStartsNoShard() throws Exception {
+    Shards<String, Long, Stamps> service = deployStamps(1, 2, 1);
+    var unused = service.create(1, Set.of(1L));
+    await(
+        () ->
+            get(service.list()).stream()
+                .anyMatch(shard -> String.valueOf(shard.problem()).contains("make them equal")));
+  }
+
   private String problems() throws Exception {
     return get(shards.list()).stream().map(shard -> shard.problem()).toList().toString();
   }

@@ -18,6 +18,8 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A typed machine's replicated time and application version, which share one session row, and its
@@ -28,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class Control implements MachineControl, ReplaySupervisor.Subject {
+  private static final Logger LOG = LoggerFactory.getLogger(TypedMachine.class);
+
   /** Below what the longest tick leaves of a table that has filled evenly: seven eighths. */
   private static final int NEARLY_FULL_PERCENT = 85;
 
@@ -68,6 +72,9 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
 
   /** Not replicated; saves a call of {@code nextDeadline} while the state has not changed. */
   private boolean isNothingDue;
+
+  private boolean isOfflineReplay;
+  private boolean hasWarnedOfTimers;
 
   private volatile long publishedTime;
   private volatile long publishedDeadline = NO_DEADLINE;
@@ -144,7 +151,25 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
   }
 
   void apply(Operation.Time entry) throws Exception {
+    if (runningCode() == null && usesTime() && !migrations.awaitsFirstRaise()) {
+      onTimeWithoutCode();
+    }
     isNothingDue = !maybeFire(applyWithoutTimer(entry));
+  }
+
+  /** The entry may have called the deleted copy's {@code onTime}, which the log does not show. */
+  private void onTimeWithoutCode() throws IOException {
+    if (isOfflineReplay) {
+      var unused = requireRunningCode();
+    } else if (!hasWarnedOfTimers && time > 0) {
+      // It must not stop: all members of a restored cluster pass such entries before their raise.
+      hasWarnedOfTimers = true;
+      LOG.warn(
+          "the group uses application version {}, and {} has no code for it, so no deadline fires. If other members run the code of that version, this replica can differ from theirs; start it with runUntil({}, copy), and run a state check",
+          appliedVersion,
+          machine.getClass().getName(),
+          oldestRunnableVersion());
+    }
   }
 
   /** The machine or copy that runs commands and timers now; null if that copy was deleted. */
@@ -439,6 +464,11 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
   @Override
   public Optional<EntrySkipper> skipper() {
     return Optional.of(machine.skips);
+  }
+
+  @Override
+  public void beginOfflineReplay() {
+    isOfflineReplay = true;
   }
 
   @Override

@@ -257,10 +257,6 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
       return skips.apply(skip, index);
     }
     if (operation instanceof Operation.Time time) {
-      // A rewind replays another program's log, in which this entry may have called onTime.
-      if (supervised != null && this instanceof Timed) {
-        var unused = control.requireRunningCode();
-      }
       appliedType = this instanceof Timed ? Timed.class : null;
       control.apply(time);
     } else if (operation instanceof Operation.Check check) {
