@@ -25,6 +25,7 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 
 /** A copy has its own records and its own connection, and both decide its results. */
 @Tag("slow")
+@SuppressWarnings("SameNameButDifferent") // a copy keeps the names of its records
 class EarlierRecordsTest {
   private static final String TABLE = "CREATE TABLE names (name VARCHAR PRIMARY KEY)";
 
