@@ -63,7 +63,8 @@ class StorageStatusTest {
 
   @Test
   void aCommandThatFitsNowhereIsCriticalAndIsAppliedOnceItFits() {
-    Group.IDS.forEach(id -> machine(id).applyFailure = noSpace);
+    Group.IDS.forEach(
+        id -> machine(id).applyFailure = new TransientStorageException("no write", noSpace));
     RaftNode<?> leader = group.nodes.get(group.leader());
     long index = leader.status().last().index() + 1;
     var unused = leader.propose(ReopenTest.plain(1));

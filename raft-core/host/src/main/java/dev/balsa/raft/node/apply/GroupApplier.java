@@ -10,7 +10,6 @@ import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.durable.DurableMachine;
-import dev.balsa.raft.node.durable.Failures;
 import dev.balsa.raft.node.request.Proposal;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.LogText;
@@ -129,7 +128,7 @@ public final class GroupApplier<R> {
     if (group.isOut()) {
       LOG.warn("group {}: cannot commit; the next start replays the log", health.id(), cause);
     } else if (!durable.corruption().maybeDiscard(cause)) {
-      if (Failures.isWorthRetrying(cause)) {
+      if (durable.isWorthRetrying(cause)) {
         recovery.report(cause);
       } else {
         health.fail("the state machine could not commit up to index " + machine.applied(), cause);

@@ -75,6 +75,7 @@ final class Recovery<R> {
   private final @Nullable EntrySkipper skipper;
   private final ArrayDeque<Held<R>> held = new ArrayDeque<>(0);
   private final WaitingProposals<R> waiting = new WaitingProposals<>();
+  private final FullDiskClaims claims = new FullDiskClaims();
 
   private Phase phase = Phase.APPLYING;
 
@@ -228,7 +229,10 @@ final class Recovery<R> {
       onReplayDiffered(cause);
       return true;
     }
-    if (machine.durable() != null && (Failures.isWorthRetrying(cause) || suspension.isReported())) {
+    DurableMachine durable = machine.durable();
+    boolean seemsPassing =
+        durable != null && (durable.isWorthRetrying(cause) || suspension.isReported());
+    if (seemsPassing && !onlyQuotesFullDisk(entries, failedIndex, cause)) {
       unstored =
           failedIndex > 0 || entries.size() == 1
               ? "entry " + Math.max(failedIndex, entries.get(0).index())
@@ -263,10 +267,11 @@ final class Recovery<R> {
       waiting.open();
     }
     failure = found;
-    boolean isInDoubt = machine.durable() != null && commands > 1;
+    // An entry that only quotes a full disk has been to blame several times already.
+    boolean isInDoubt = durable != null && commands > 1 && !seemsPassing;
     firstSuspect = isInDoubt ? entries.get(0).index() : 0;
     lastSuspect = isInDoubt ? entries.get(entries.size() - 1).index() : 0;
-    if (machine.durable() == null) {
+    if (durable == null) {
       if (!loader.canRollBack(driver.status().snapshotIndex())) {
         policy.ruleOut("there is no snapshot to return to");
       }
@@ -275,6 +280,21 @@ final class Recovery<R> {
       rollBack();
     }
     return true;
+  }
+
+  private boolean onlyQuotesFullDisk(List<Entry> entries, long failedIndex, Throwable cause) {
+    // Clients may have seen the effect of an entry that was applied before, so it must not be
+    // skipped. A failed commit names no entry, and so has no index above that either.
+    if (failedIndex <= Math.max(0, machine.highestApplied())
+        || Failures.isTransient(cause)
+        || suspension.isReported()) {
+      claims.reset();
+      return false;
+    }
+    Entry failed = entries.get((int) (failedIndex - entries.get(0).index()));
+    // A replica that cannot halt would stop, and no skip could follow.
+    return health.mayHalt(driver.status())
+        && claims.isRefuted(failed, Objects.requireNonNull(machine.durable()));
   }
 
   /** Only a new object can store what the clients were told, so this one applies nothing more. */
@@ -337,11 +357,12 @@ final class Recovery<R> {
   }
 
   private void onReopenFailed(Throwable cause) {
-    if (Objects.requireNonNull(machine.durable()).corruption().maybeDiscard(cause)) {
+    DurableMachine durable = Objects.requireNonNull(machine.durable());
+    if (durable.corruption().maybeDiscard(cause)) {
       waiting.close();
       return;
     }
-    if (Failures.isWorthRetrying(cause)) {
+    if (durable.isWorthRetrying(cause)) {
       LOG.debug("group {}: cannot reopen the database yet", health.id(), cause);
       reopenLater(cause);
     } else if (failure == null) {

@@ -1,14 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.context;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import dev.balsa.raft.health.DatabaseNotes;
 import dev.balsa.raft.health.DiskUse;
 import dev.balsa.raft.spi.DataFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -80,6 +87,25 @@ public final class DatabaseDisk {
       return DataFiles.usableBytes(directory);
     } catch (IOException | UnsupportedOperationException e) {
       return Long.MAX_VALUE;
+    }
+  }
+
+  /** Writes and syncs a temporary file, because the free space does not show a quota. */
+  public static boolean canWrite(Path directory, long bytes) {
+    if (freeBytes(directory) < bytes) {
+      return false; // the probe would fill the disk, and fail other groups' writes
+    }
+    byte[] block = new byte[1 << 20];
+    new Random(0).nextBytes(block); // a file system may compress zeros away
+    try (FileChannel probe =
+        FileChannel.open(directory.resolve(".balsa-probe"), CREATE, WRITE, DELETE_ON_CLOSE)) {
+      while (probe.position() < bytes) {
+        probe.write(ByteBuffer.wrap(block));
+      }
+      probe.force(false);
+      return true;
+    } catch (IOException e) {
+      return false;
     }
   }
 

@@ -2,7 +2,9 @@
 package dev.balsa.raft.node.context;
 
 import dev.balsa.raft.health.StorageFault;
+import dev.balsa.raft.spi.DataFiles;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
@@ -19,18 +21,28 @@ public final class StorageFaults {
       Pattern.compile(
           "No space left on device|not enough space on the disk|Dis[kc] quota exceeded|\\[SQLITE_FULL]");
 
+  /** With less, a database may be unable even to open. */
+  private static final long MIN_FREE_BYTES = 1 << 20;
+
   /** A chain of causes can be a cycle. */
   private static final int MAX_DEPTH = 32;
 
   private final Map<StorageFault.Step, StorageFault> faults =
       new EnumMap<>(StorageFault.Step.class);
 
-  /** Whether an I/O error among the causes reports a full disk. */
-  public static boolean isDiskFull(@Nullable Throwable failure) {
+  /**
+   * Whether an I/O error among the causes reports a full disk, or the directory's disk is full. The
+   * message can be in an unknown language, or name only the step that has failed.
+   */
+  public static boolean isDiskFull(Throwable failure, Path directory) {
     return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
         .limit(MAX_DEPTH)
         .filter(IOException.class::isInstance)
-        .anyMatch(cause -> NO_SPACE.matcher(String.valueOf(cause.getMessage())).find());
+        .map(cause -> DataFiles.inEnglish(String.valueOf(cause.getMessage())))
+        .anyMatch(
+            text ->
+                NO_SPACE.matcher(text).find()
+                    || DatabaseDisk.freeBytes(directory) < MIN_FREE_BYTES);
   }
 
   public synchronized void set(StorageFault.Step step, boolean isDiskFull, String detail) {

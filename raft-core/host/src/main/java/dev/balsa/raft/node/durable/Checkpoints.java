@@ -115,8 +115,7 @@ final class Checkpoints {
       context.snapshotsOf(health.id()).add(Task.of(() -> write(directory, listener)));
     } catch (Exception e) {
       corruption.onFailure(e);
-      delete(directory);
-      listener.onFailed(explain(e));
+      abandon(directory, listener, e);
     } catch (Error e) {
       health.fail("the state machine could not make a checkpoint at index " + state.applied(), e);
     }
@@ -145,8 +144,7 @@ final class Checkpoints {
       }
     } catch (Exception e) {
       corruption.maybeDiscard(e, generation);
-      delete(directory);
-      listener.onFailed(explain(e));
+      abandon(directory, listener, e);
       return;
     } catch (Error e) {
       health.fail("the state machine could not write a checkpoint", e);
@@ -156,11 +154,14 @@ final class Checkpoints {
     listener.onWritten(directory);
   }
 
+  private void abandon(Path directory, Listener listener, Exception cause) {
+    boolean isFull = StorageFaults.isDiskFull(cause, files.data()); // before space is freed
+    delete(directory);
+    listener.onFailed(isFull ? explainFullDisk(cause) : cause);
+  }
+
   /** Called after the unfinished checkpoint has been deleted. */
-  private Exception explain(Exception cause) {
-    if (!StorageFaults.isDiskFull(cause)) {
-      return cause;
-    }
+  private Exception explainFullDisk(Exception cause) {
     insufficientBytes = DatabaseDisk.freeBytes(files.data());
     Exception shortage = shortage();
     shortage.initCause(cause);

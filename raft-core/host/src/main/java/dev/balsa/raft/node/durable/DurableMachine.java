@@ -24,9 +24,6 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class DurableMachine {
-  /** With less, a database may be unable even to open. */
-  private static final long MIN_FREE_BYTES = 1 << 20;
-
   private final GroupHealth health;
   private final DatabaseDisk disk;
   private final DurableStateMachine<?> machine;
@@ -136,9 +133,20 @@ public final class DurableMachine {
 
   /** Whether the failure comes from a full disk. For any thread but the loop. */
   public boolean lacksSpace(Throwable failure) {
-    // The message can be in another language, or name only the step that has failed.
-    return StorageFaults.isDiskFull(failure)
-        || DatabaseDisk.freeBytes(files.data()) < MIN_FREE_BYTES;
+    return StorageFaults.isDiskFull(failure, files.data());
+  }
+
+  /**
+   * Whether to try a failed write again. A command that lacks space may have been answered, so no
+   * skip may follow. For any thread but the loop.
+   */
+  public boolean isWorthRetrying(Throwable failure) {
+    return Failures.isTransient(failure) || lacksSpace(failure);
+  }
+
+  /** Whether a file of this size can be written and synced beside the database now. */
+  public boolean canWrite(long bytes) {
+    return DatabaseDisk.canWrite(files.data(), bytes);
   }
 
   /** Whether work on this machine's files should be abandoned. For any thread. */

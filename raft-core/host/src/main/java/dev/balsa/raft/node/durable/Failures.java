@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.durable;
 
-import dev.balsa.raft.node.context.StorageFaults;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.DataFiles;
@@ -41,14 +40,6 @@ public final class Failures {
   /** Whether the cause can pass. */
   public static boolean isTransient(@Nullable Throwable failure) {
     return find(failure, TransientStorageException.class) != null;
-  }
-
-  /**
-   * Whether to try a failed write again. A command that lacks space may have been answered, so no
-   * skip may follow.
-   */
-  public static boolean isWorthRetrying(@Nullable Throwable failure) {
-    return isTransient(failure) || StorageFaults.isDiskFull(failure);
   }
 
   /** Logs what closing throws. */

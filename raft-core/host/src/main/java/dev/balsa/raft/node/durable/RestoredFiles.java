@@ -128,7 +128,7 @@ public final class RestoredFiles implements FileSink {
         }
       }
     } catch (IOException e) {
-      if (StorageFaults.isDiskFull(e)) {
+      if (StorageFaults.isDiskFull(e, staging(files))) {
         FileTrees.delete(staging(files)); // A repeat begins anew, and other groups need the space.
       }
       throw e;

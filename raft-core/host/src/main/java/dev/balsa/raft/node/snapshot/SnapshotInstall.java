@@ -19,7 +19,6 @@ import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.TransferSpace;
 import dev.balsa.raft.node.durable.CheckpointServer;
 import dev.balsa.raft.node.durable.DurableMachine;
-import dev.balsa.raft.node.durable.Failures;
 import dev.balsa.raft.node.sched.Backoff;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
@@ -214,7 +213,7 @@ public final class SnapshotInstall implements GroupPart {
           });
       return true;
     }
-    if (!Failures.isWorthRetrying(failure)) {
+    if (!durable.isWorthRetrying(failure)) {
       return false;
     }
     group.health().stateFence().raise();
