@@ -119,7 +119,16 @@ final class RocksFiles {
     // The checkpoint must stay as it is, and table files are the only ones that never change.
     // On Windows an open link can keep the checkpoint from being renamed or deleted.
     boolean links = file.toString().endsWith(".sst") && !DataFiles.isWindows();
-    DataFiles.sync(links ? Files.createLink(copy, file) : Files.copy(file, copy));
+    DataFiles.sync(links ? linkOrCopy(file, copy) : Files.copy(file, copy));
+  }
+
+  private static Path linkOrCopy(Path file, Path copy) throws IOException {
+    try {
+      return Files.createLink(copy, file);
+    } catch (IOException | UnsupportedOperationException noLink) {
+      // File systems refuse links with various errors. Any other fault fails the copy too.
+      return Files.copy(file, copy);
+    }
   }
 
   /** Some options make RocksDB keep old WAL files in "archive". Other folders are not its own. */

@@ -73,7 +73,7 @@ public final class RaftNodeBuilder<R> {
   /**
    * Where durable state machines keep their databases and checkpoints, in a folder for each group.
    * Required for a {@link DurableStateMachine}; created if missing. It belongs to this member's log
-   * and must be outside the log's directory, on one file system that has hard links.
+   * and must be outside the log's directory, on one file system.
    */
   public RaftNodeBuilder<R> machineDirectory(Path machineDirectory) {
     launch.machineDirectory = machineDirectory;

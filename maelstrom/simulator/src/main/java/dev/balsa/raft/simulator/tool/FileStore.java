@@ -141,7 +141,11 @@ final class FileStore {
   DurableStateMachine.Checkpoint checkpoint(Path target) throws IOException {
     Files.createDirectory(target);
     for (Path segment : segments) {
-      Files.createLink(target.resolve(segment.getFileName()), segment);
+      try {
+        Files.createLink(target.resolve(segment.getFileName()), segment);
+      } catch (IOException | UnsupportedOperationException noLink) {
+        Files.copy(segment, target.resolve(segment.getFileName()));
+      }
     }
     Path last = target.resolve(nextName());
     byte[] unflushed = log.toByteArray();

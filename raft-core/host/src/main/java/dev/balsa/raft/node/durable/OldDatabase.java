@@ -89,7 +89,12 @@ final class OldDatabase {
       // An unreadable sector, a full disk, or a lock file on Windows.
       FileTrees.delete(target);
       if (Files.size(file) > 0) {
-        Files.createLink(target, file);
+        try {
+          Files.createLink(target, file);
+        } catch (IOException | UnsupportedOperationException noLink) {
+          e.addSuppressed(noLink);
+          throw e; // only the first error shows whether freeing disk space helps
+        }
       }
     }
   }
