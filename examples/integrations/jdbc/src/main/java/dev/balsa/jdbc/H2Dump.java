@@ -15,6 +15,8 @@ import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -24,9 +26,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.ZipException;
 import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Writes and reads H2's SCRIPT. RUNSCRIPT cannot read every such dump: it lists objects by an
@@ -40,10 +45,19 @@ final class H2Dump {
 
   private static final String LOB_TABLE = "INSERT INTO SYSTEM_LOB_STREAM";
 
+  private static final Logger LOG = LoggerFactory.getLogger(JdbcMachine.class);
+
+  /** The settings row of a strict group, as in docs/6-internals/session-format.md. */
+  private static final Pattern STRICT_ROW =
+      Pattern.compile("(?is)INSERT INTO \"PUBLIC\"\\.\"BALSA_SESSIONS\" .*?\\(X'06', X'010c01");
+
   private final Path file;
   private final List<String> beforeRows = new ArrayList<>();
   private final List<String> constraints = new ArrayList<>();
   private final List<String> last = new ArrayList<>();
+
+  /** Whether the group's commands run in UTC. */
+  private boolean isStrict;
 
   private interface Handler {
     void accept(String statement) throws SQLException;
@@ -135,20 +149,45 @@ final class H2Dump {
     return new TransientStorageException("a new dump does not read back: " + e.getMessage(), null);
   }
 
+  /** H2 computes generated columns again, so it needs the zone in which the commands ran. */
   private Sql restore(UnaryOperator<String> rewrite, boolean keepsRows)
       throws IOException, SQLException {
     read(
         statement -> {
           if (!statement.startsWith("INSERT ")) {
             collect(rewrite.apply(statement));
+          } else if (STRICT_ROW.matcher(statement).lookingAt()) {
+            isStrict = true;
           }
         });
     if (beforeRows.stream()
         .noneMatch(statement -> SqlText.upper(statement).contains("BALSA_STATE"))) {
       throw new CorruptDataException(file + " has no table balsa_state", null);
     }
+    if (isStrict && !isJvmInUtc()) {
+      try {
+        return fill(keepsRows, /* usesUtc= */ true);
+      } catch (SQLException e) {
+        // Rows from before strict mode may satisfy a constraint only in the local zone.
+        LOG.warn(
+            "{} does not load in UTC, so generated columns follow this JVM's zone and can differ between members; correct the rows: {}",
+            file,
+            String.valueOf(e.getMessage()).replaceAll("\\p{Cntrl}", " "));
+      }
+    }
+    return fill(keepsRows, /* usesUtc= */ false);
+  }
+
+  static boolean isJvmInUtc() {
+    return ZoneId.systemDefault().normalized().equals(ZoneOffset.UTC);
+  }
+
+  private Sql fill(boolean keepsRows, boolean usesUtc) throws IOException, SQLException {
     Sql sql = newDatabase();
     try {
+      if (usesUtc) {
+        sql.execute("SET TIME ZONE 'UTC'");
+      }
       List<String> waiting = runWhatWorks(sql, beforeRows);
       Map<String, String> inserts = insertsWithInvisibleColumns(sql);
       read(

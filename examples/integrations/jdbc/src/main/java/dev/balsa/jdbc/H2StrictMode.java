@@ -49,6 +49,7 @@ final class H2StrictMode implements StrictMode {
     // A restore drops the effect of SET steps and temporary tables, and puts the constraints into
     // the order that every restored member has.
     if (hasRunSteps
+        || hasLocallyGeneratedColumns()
         || (schemaUsesClock
             && sql.strings("SCRIPT NODATA").stream()
                 .anyMatch(line -> H2Functions.usesClock(SqlText.of(line, true))))) {
@@ -56,6 +57,15 @@ final class H2StrictMode implements StrictMode {
     }
     sql.execute("SET TIME ZONE 'UTC'");
     findLocalInputs();
+  }
+
+  /** A member that restarts computes them in UTC from now on, so all members must do that now. */
+  private boolean hasLocallyGeneratedColumns() throws SQLException {
+    return !H2Dump.isJvmInUtc()
+        && !sql.strings(
+                "SELECT column_name FROM information_schema.columns WHERE is_generated = 'ALWAYS' AND 'UTC' <>"
+                    + " (SELECT setting_value FROM information_schema.settings WHERE setting_name = 'TIME ZONE')")
+            .isEmpty();
   }
 
   private void findLocalInputs() throws SQLException {
