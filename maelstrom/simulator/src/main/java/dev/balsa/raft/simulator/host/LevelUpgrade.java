@@ -16,8 +16,10 @@ import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.sim.CrashMode;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
@@ -46,6 +48,9 @@ public final class LevelUpgrade {
 
   /** The limit of each host that has been deployed; any other gets {@link #deployed}. */
   private final Map<Long, Integer> limits = new TreeMap<>();
+
+  /** The processes of the newest release that were asked to close for a rollback. */
+  private final Set<RaftHost> closedForRollback = new HashSet<>();
 
   private int older = NEWEST;
   private int deployed = NEWEST;
@@ -123,6 +128,8 @@ public final class LevelUpgrade {
       count(deployed == NEWEST ? "level-upgrade" : "level-rollback", host.id());
       if (random.oneIn(2) || !host.close()) {
         host.crash(CrashMode.KEEP_ALL);
+      } else if (deployed == older && host.isUp()) {
+        closedForRollback.add(host.host());
       }
     }
     cluster.scheduleIfOpen(
@@ -174,10 +181,23 @@ public final class LevelUpgrade {
               .formatted(group, membership.featureLevel(), older));
     }
     hasAnyGroupRisen = true;
+    maybeCancelRollback(host);
     if (mayRaise && group == mainGroup() && !hasMainGroupRisen) {
       hasMainGroupRisen = true;
       count("level-raise", host.id());
       membership.members().forEach(this::requireUpgraded);
+    }
+  }
+
+  /**
+   * A closing process still answers with the newest level, and no member knows which release will
+   * replace it. If a new group gets that level meanwhile, the older release must refuse the log. So
+   * the operator starts the newer one again, as that refusal says.
+   */
+  private void maybeCancelRollback(Machine host) {
+    if (limitOf(host.id()) < NEWEST && host.isUp() && closedForRollback.remove(host.host())) {
+      limits.put(host.id(), NEWEST);
+      count("level-rollback-too-late", host.id());
     }
   }
 
