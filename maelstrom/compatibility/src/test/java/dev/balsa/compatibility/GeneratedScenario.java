@@ -4,16 +4,23 @@ package dev.balsa.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.compatibility.programs.GeneratedServer;
+import dev.balsa.examples.kv.e2e.Cluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import javax.tools.ToolProvider;
 
 /**
  * Two members of the service that the release's SQLite archetype generates. Its sources are stored
- * with its data, so every later build also compiles and runs the release's program.
+ * with its data, so every later build also compiles and runs the release's program. If that program
+ * uses the write buffer, a member is killed while the buffer holds answered commands.
  */
 final class GeneratedScenario implements Scenario {
   private static final String TEMPLATES = "examples/archetype/sqlite/src/test/";
@@ -37,7 +44,7 @@ final class GeneratedScenario implements Scenario {
   }
 
   @Override
-  public void fill(Build writer, int round) throws IOException {
+  public void fill(Build writer, int round) throws IOException, SQLException {
     if (round == 1) {
       for (String source : SOURCES) {
         copyTemplate("java/dev/balsa/examples/sample/", source);
@@ -50,9 +57,60 @@ final class GeneratedScenario implements Scenario {
     first.call("snapshot");
     answers.record(first, "call reserve-%s Reserve %s 3".formatted(round, item), ".*quantity=3]");
     answers.record(first, "call too-many-%s Reserve %s 8".formatted(round, item), "out-of-stock");
-    answers.record(members.get(1), "ask GetStock " + item, ".*onHand=10, reserved=3]");
+    String stock = ".*onHand=10, reserved=3]";
+    if (release.compareTo(Build.RELEASE_16D01CFD) < 0) {
+      answers.record(members.get(1), "ask GetStock " + item, stock);
+    } else {
+      // Its reservations expire by the wall clock, so a later run finds none.
+      assertThat(members.get(1).call("ask GetStock " + item)).matches(stock);
+      answers.record(members.get(1), "on-hand " + item, "10");
+    }
     ShardService.order(first, "backup " + backupOf(round));
+    if (hasWriteBuffer()) {
+      fillWriteBuffer(round);
+    }
     close();
+    if (round == 1) {
+      assertBufferedRowsAreMissing();
+    }
+  }
+
+  private boolean hasWriteBuffer() {
+    return release == Build.RELEASE_16D01CFD;
+  }
+
+  /** The kill must follow within a tick, because an idle group commits its buffer. */
+  private void fillWriteBuffer(int round) {
+    String item = "buffered-" + round;
+    // Stored first, so that it is checked first. A repeated call would restore a lost command.
+    answers.put("on-hand " + item, "12");
+    answers.record(first, "call %s-a Restock %s 5".formatted(item, item), ".*onHand=5.*");
+    answers.record(first, "call %s-b Reserve %s 99".formatted(item, item), "out-of-stock");
+    answers.record(first, "call %s-c Restock %s 7".formatted(item, item), ".*onHand=12.*");
+    answers.record(first, "on-hand " + item, "12");
+  }
+
+  /** Checks that the release was killed in time, so that only its log has the last commands. */
+  private void assertBufferedRowsAreMissing() throws IOException, SQLException {
+    if (!hasWriteBuffer()) {
+      return;
+    }
+    // A copy, because SQLite recovers and deletes the WAL of a database that it opens.
+    Path copy = Files.createTempDirectory("buffered");
+    Path data = first.directory().resolve("machines/group-1/data");
+    for (String name : List.of("state.sqlite", "state.sqlite-wal")) {
+      Files.copy(data.resolve(name), copy.resolve(name));
+    }
+    try (Connection sqlite = DriverManager.getConnection("jdbc:sqlite:" + copy + "/state.sqlite");
+        Statement statement = sqlite.createStatement();
+        ResultSet items = statement.executeQuery("SELECT group_concat(item) FROM stock")) {
+      assertThat(items.next()).isTrue();
+      assertThat(items.getString(1))
+          .as("committed items; if the kill came too late, store the scenario again")
+          .isEqualTo("item-1");
+    } finally {
+      Cluster.deleteTree(copy);
+    }
   }
 
   private void copyTemplate(String folder, String name) throws IOException {
@@ -64,7 +122,10 @@ final class GeneratedScenario implements Scenario {
   }
 
   @Override
-  public void verify(Build reader, int round) throws IOException {
+  public void verify(Build reader, int round) throws IOException, SQLException {
+    if (round == 1) {
+      assertBufferedRowsAreMissing();
+    }
     startAll(reader);
     members.forEach(answers::verify);
     assertThat(first.call("backup-level " + backupOf(round)))

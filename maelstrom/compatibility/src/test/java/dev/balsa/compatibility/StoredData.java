@@ -18,16 +18,16 @@ import java.util.stream.Stream;
 
 /** The archives in {@code releases}: what each release has left behind in each scenario. */
 enum StoredData {
-  LOG(Build.RELEASE_8B1A292),
-  KV(Build.RELEASE_8B1A292),
-  SERVICE(Build.RELEASE_C2F0D16D),
-  LEDGER(Build.RELEASE_C2F0D16D),
-  SHARDS(Build.RELEASE_1A2188A8),
-  FENCE(Build.RELEASE_9230B7E9),
-  SERVER(Build.RELEASE_7E802C14),
-  CONVERTED(Build.RELEASE_339CF3B4),
-  DIVIDED(Build.RELEASE_9A140618),
-  GENERATED(Build.RELEASE_310E9850);
+  LOG(Build.RELEASE_8B1A292, LogScenario.class),
+  KV(Build.RELEASE_8B1A292, KvScenario.class),
+  SERVICE(Build.RELEASE_C2F0D16D, ServiceScenario.class),
+  LEDGER(Build.RELEASE_C2F0D16D, LedgerScenario.class),
+  SHARDS(Build.RELEASE_1A2188A8, ShardScenario.class),
+  FENCE(Build.RELEASE_9230B7E9, FenceScenario.class),
+  SERVER(Build.RELEASE_7E802C14, ServerScenario.class),
+  CONVERTED(Build.RELEASE_339CF3B4, ConvertedScenario.class),
+  DIVIDED(Build.RELEASE_9A140618, DividedScenario.class),
+  GENERATED(Build.RELEASE_310E9850, GeneratedScenario.class);
 
   /**
    * Files that name paths, such as text logs, compiled classes, and the native library that the
@@ -37,8 +37,10 @@ enum StoredData {
       Pattern.compile("LOG(\\.old.*)?|.*\\.(out|class|trace\\.db)|backup-folder|librocksdb.*");
 
   private final Build firstRelease;
+  private final Class<? extends Scenario> type;
 
-  StoredData(Build firstRelease) {
+  StoredData(Build firstRelease, Class<? extends Scenario> type) {
+    this.type = type;
     this.firstRelease = firstRelease;
   }
 
@@ -78,6 +80,12 @@ enum StoredData {
       case GENERATED -> new GeneratedScenario(release, home, ports.addresses(2));
       case DIVIDED -> new DividedScenario(release, home, ports.addresses(2));
     };
+  }
+
+  /** Whether the scenario overrides {@link Scenario#finishUpgrade}. */
+  boolean hasUpgradeSteps() {
+    return Stream.of(type.getMethods())
+        .noneMatch(method -> method.getName().equals("finishUpgrade") && method.isDefault());
   }
 
   boolean hasTypedEntries() {

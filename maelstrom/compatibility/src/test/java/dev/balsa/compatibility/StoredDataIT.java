@@ -22,7 +22,17 @@ class StoredDataIT {
   static Stream<Arguments> archives() {
     return Build.releases().stream()
         .flatMap(
-            release -> StoredData.of(release).stream().map(data -> Arguments.of(release, data)));
+            release ->
+                StoredData.of(release).stream()
+                    .filter(data -> !isCheckedByRollback(release, data))
+                    .map(data -> Arguments.of(release, data)));
+  }
+
+  /** {@link RollbackIT} begins with the same verification, so a run of both needs it only once. */
+  private static boolean isCheckedByRollback(Build release, StoredData data) {
+    return Boolean.getBoolean("balsa.rollback")
+        && Build.builtSince(0).anyMatch(release::equals)
+        && !data.hasUpgradeSteps();
   }
 
   @ParameterizedTest

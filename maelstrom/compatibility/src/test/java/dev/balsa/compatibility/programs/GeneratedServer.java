@@ -78,9 +78,10 @@ public final class GeneratedServer {
         case "level" -> group.node().status().membership().featureLevel();
         case "snapshot" -> group.node().takeSnapshot().join();
         case "call" -> call(words[1], newRecord(words[2], words[3], Long.valueOf(words[4])));
-        case "ask" -> {
-          Object query = newRecord(words[1], words[2]);
-          yield group.read(machine -> ask(machine, query)).join();
+        case "ask" -> read(newRecord(words[1], words[2]));
+        case "on-hand" -> {
+          Object stock = read(newRecord("GetStock", words[1]));
+          yield stock.getClass().getMethod("onHand").invoke(stock);
         }
         case "backup" -> {
           try (BackupWriter writer = BackupWriter.to(ServerProgram.pathIn(words))) {
@@ -98,6 +99,10 @@ public final class GeneratedServer {
     } catch (IOException | ReflectiveOperationException e) {
       throw new IllegalStateException(e);
     }
+  }
+
+  private Object read(Object query) {
+    return group.read(machine -> ask(machine, query)).join();
   }
 
   private Object newRecord(String name, Object... components) throws ReflectiveOperationException {
