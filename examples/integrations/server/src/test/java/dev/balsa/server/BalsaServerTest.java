@@ -115,6 +115,7 @@ class BalsaServerTest extends Servers {
         "--remote.admins=ops|needs balsa.remote.cert-file",
         "--remote.max-requests=0|must be 1 to",
         "--management.bind=7400|must be host:port",
+        "--max-loop-stall=PT-1S|must not be negative",
         "--backup.interval=500ms|balsa.backup.interval: must be from 1s to 365d",
         "--backup.keep=0|balsa.backup.keep: must be 1 or more",
         "--backup.dir=~/backups|write the plain path",

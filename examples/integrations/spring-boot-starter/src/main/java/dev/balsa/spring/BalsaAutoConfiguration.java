@@ -5,7 +5,6 @@ import static dev.balsa.server.settings.SettingException.naming;
 import static dev.balsa.server.settings.SettingException.require;
 
 import dev.balsa.micrometer.BalsaMetrics;
-import dev.balsa.raft.diagnosis.Readiness;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
@@ -193,8 +192,8 @@ public final class BalsaAutoConfiguration {
     }
 
     @Bean
-    HostHealth balsaGroupHealth(RaftHost host, RaftNode<?> balsaNode) {
-      return new HostHealth(host, balsaNode, null, Readiness.PATIENCE);
+    HostHealth balsaGroupHealth(HostFactory factory, RaftNode<?> balsaNode) {
+      return factory.health(balsaNode, null);
     }
   }
 
@@ -228,8 +227,8 @@ public final class BalsaAutoConfiguration {
     }
 
     @Bean
-    HostHealth balsaShardsHealth(RaftHost host, Shards<?, ?, ?> shards) {
-      return new HostHealth(host, shards.catalog(), shards, Readiness.PATIENCE);
+    HostHealth balsaShardsHealth(HostFactory factory, Shards<?, ?, ?> shards) {
+      return factory.health(shards.catalog(), shards);
     }
   }
 }

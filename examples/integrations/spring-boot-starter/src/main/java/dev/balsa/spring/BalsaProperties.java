@@ -43,6 +43,7 @@ import org.springframework.util.unit.DataSize;
  * @param zone This host's failure domain, such as eu-west-1a.
  * @param leaderZone Zones in which leaders should run, the best first; none resets the priorities.
  * @param probes Whether the application's liveness and readiness follow Balsa's.
+ * @param maxLoopStall Time after which a blocked event loop fails liveness; 0 for never.
  * @param backup Scheduled backups.
  * @param pods One configuration for all pods of a StatefulSet.
  * @param peer The port for other members.
@@ -70,6 +71,7 @@ record BalsaProperties(
     @Nullable String zone,
     @DefaultValue List<String> leaderZone,
     @DefaultValue("true") boolean probes,
+    @DefaultValue("0s") Duration maxLoopStall,
     @DefaultValue Backup backup,
     @DefaultValue Restore restore,
     @DefaultValue Pods pods,

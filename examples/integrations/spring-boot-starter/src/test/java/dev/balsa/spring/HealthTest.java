@@ -4,7 +4,10 @@ package dev.balsa.spring;
 import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftHostBuilder;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedClient;
@@ -14,6 +17,7 @@ import dev.balsa.server.host.HostHealth;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -53,6 +57,26 @@ class HealthTest extends Applications {
             }
             return new Total();
           });
+    }
+  }
+
+  /** Its listener blocks the loop when a snapshot has been taken. */
+  static class BlockingListener extends Sharded implements NodeListener {
+    final CompletableFuture<Void> released = new CompletableFuture<>();
+
+    @Bean
+    BalsaCustomizer customizer() {
+      return new BalsaCustomizer() {
+        @Override
+        public void host(RaftHostBuilder host) {
+          host.listener(BlockingListener.this);
+        }
+      };
+    }
+
+    @Override
+    public void onSnapshotTaken(long group, SnapshotMetadata snapshot) {
+      released.join();
     }
   }
 
@@ -148,6 +172,27 @@ class HealthTest extends Applications {
             context.getBean(ApplicationAvailability.class).getLivenessState()
                 == LivenessState.BROKEN);
     assertThat(isReady(context)).isFalse();
+  }
+
+  @Test
+  void aBlockedLoopFailsReadinessAndBreaksLivenessOnlyWithTheOption() throws Exception {
+    var context = start(BlockingListener.class, "balsa.max-loop-stall=5s");
+    await(() -> isReady(context));
+    var availability = context.getBean(ApplicationAvailability.class);
+    Shards<?, ?, ?> shards = context.getBean(Shards.class);
+    var withoutOption =
+        new HostHealth(context.getBean(RaftHost.class), shards.catalog(), shards, Duration.ZERO);
+    try {
+      var unused = shards.catalog().takeSnapshot();
+      await(() -> availability.getLivenessState() == LivenessState.BROKEN);
+      assertThat(isReady(context)).isFalse();
+      assertThat(withoutOption.isBroken()).isFalse();
+      assertThat(withoutOption.report().details()).containsEntry("loopStalled", true);
+    } finally {
+      context.getBean(BlockingListener.class).released.complete(null);
+    }
+    await(() -> isReady(context));
+    assertThat(availability.getLivenessState()).isEqualTo(LivenessState.CORRECT);
   }
 
   @Test

@@ -12,6 +12,7 @@ import dev.balsa.raft.node.host.GroupStart;
 import dev.balsa.raft.node.host.Host;
 import dev.balsa.raft.node.loop.GroupLoop;
 import dev.balsa.raft.node.sched.HostFuture;
+import dev.balsa.raft.node.sched.LoopStalls;
 import dev.balsa.raft.node.sched.ReportThreads;
 import dev.balsa.raft.node.threads.HostThreads;
 import dev.balsa.raft.spi.InvalidOptionException;
@@ -21,6 +22,7 @@ import dev.balsa.raft.spi.Transport;
 import dev.balsa.raft.trace.TraceSink;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -57,11 +59,13 @@ import java.util.function.LongFunction;
 public final class RaftHost implements AutoCloseable {
   static {
     ReportThreads.register((host, threads) -> ((RaftHost) host).context.reports.use(threads));
+    LoopStalls.register(host -> ((RaftHost) host).stalls);
   }
 
   private final HostContext context;
   private final Host host;
   private final HostMetrics metrics;
+  private final LoopStalls stalls;
 
   /** Null unless a {@link RaftHostBuilder} has started this host. */
   private volatile HostThreads threads;
@@ -73,6 +77,7 @@ public final class RaftHost implements AutoCloseable {
     this.context = context;
     this.host = new Host(context, traces);
     this.metrics = new HostMetrics(context.metrics);
+    this.stalls = new LoopStalls(context.storage.getClass());
     this.defaultOrigin = GroupStart.bootstrap(null, context.transport);
   }
 
@@ -492,6 +497,25 @@ public final class RaftHost implements AutoCloseable {
    */
   public CompletableFuture<Void> terminated() {
     return host.shutdown().terminated().copy();
+  }
+
+  /**
+   * Whether one of the loops has not run for 5 seconds, for any reason. Its groups then neither
+   * vote nor serve, and their status is out of date. Always false on a host whose agents the caller
+   * runs. Never blocks.
+   */
+  public boolean isLoopStalled() {
+    return stalls.isStalled;
+  }
+
+  /**
+   * For how long a {@linkplain #isLoopStalled stalled} loop has been blocked by something that a
+   * restart may end, such as a log appender or a listener; in whole seconds, and zero if no loop is
+   * stalled. GC pauses, a suspended process, and time in a state machine or the storage do not
+   * count. For a liveness probe. Never blocks.
+   */
+  public Duration loopBlockedTime() {
+    return Duration.ofSeconds(stalls.blockedSeconds);
   }
 
   /** The unfinished repairs of all groups, ordered by group; normally empty. */

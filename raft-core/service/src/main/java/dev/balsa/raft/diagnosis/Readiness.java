@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A host becomes ready once each of its replicas has applied what its group had committed and,
  * if it is to vote, has been promoted. That costs one linearizable read per group. From then on it
  * is ready while at least one replica {@linkplain #serves serves}, unless the catalog or the only
- * apply thread is {@linkplain Limit#APPLY_BEHIND stalled}.
+ * apply thread is {@linkplain Limit#APPLY_BEHIND stalled}, or a {@linkplain RaftHost#isLoopStalled
+ * loop} is.
  *
  * <p><b>Threads.</b> Safe for any thread; never blocks, and needs no closing.
  */
@@ -87,6 +88,7 @@ public final class Readiness {
     // Any group suffices, or one shard's lost quorum would take all its hosts out of service.
     return isCaughtUp
         && main.state() == NodeState.RUNNING
+        && !host.isLoopStalled()
         && !isHostStalled()
         && (serves(main) || nodes().stream().anyMatch(Readiness::serves));
   }

@@ -8,6 +8,7 @@ import static dev.balsa.server.settings.Setting.ID;
 import static dev.balsa.server.settings.Setting.IMPORT_FROM;
 import static dev.balsa.server.settings.Setting.JOIN;
 import static dev.balsa.server.settings.Setting.JOIN_TIMEOUT;
+import static dev.balsa.server.settings.Setting.MAX_LOOP_STALL;
 import static dev.balsa.server.settings.Setting.MEMBERS;
 import static dev.balsa.server.settings.Setting.METRICS_PER_GROUP;
 import static dev.balsa.server.settings.Setting.METRICS_PER_PEER;
@@ -23,6 +24,7 @@ import static dev.balsa.server.settings.SettingException.require;
 
 import dev.balsa.micrometer.BalsaMetrics;
 import dev.balsa.micrometer.ObservedLog;
+import dev.balsa.raft.diagnosis.Readiness;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
@@ -31,6 +33,7 @@ import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftHostBuilder;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.wal.Wal;
@@ -41,6 +44,7 @@ import java.io.IOException;
 import java.net.BindException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -62,6 +66,7 @@ public final class HostFactory {
   private final BackupSchedule backups;
   private final ShardConversion conversion;
   private final long id;
+  private final Duration maxLoopStall;
   private final ObservedLog log;
   private final RaftHostBuilder host = RaftHost.builder();
   private final String bindProperty;
@@ -86,6 +91,11 @@ public final class HostFactory {
     require(self != null || settings.has(ID), "balsa.id", "must be 1 or more, but is not set");
     id = self == null ? settings.number(ID) : self.id();
     require(id >= 1, "balsa.id", "must be 1 or more, but is " + id);
+    maxLoopStall = settings.duration(MAX_LOOP_STALL);
+    require(
+        !maxLoopStall.isNegative(),
+        MAX_LOOP_STALL.property(),
+        "must not be negative, but is " + maxLoopStall + "; use 1m, or 0s for never");
     layout = DataLayout.of(settings);
     backups = new BackupSchedule(settings, layout);
     conversion = new ShardConversion(settings, layout);
@@ -143,6 +153,11 @@ public final class HostFactory {
         .wal(log)
         .perGroup(settings.isOn(METRICS_PER_GROUP))
         .perPeer(settings.isOn(METRICS_PER_PEER));
+  }
+
+  /** {@code main} is the only group, or the catalog of {@code shards}. */
+  public HostHealth health(RaftNode<?> main, @Nullable Shards<?, ?, ?> shards) {
+    return new HostHealth(main.host(), main, shards, Readiness.PATIENCE, maxLoopStall);
   }
 
   /** The metrics of the settings, for {@link BalsaMetrics#include}. */

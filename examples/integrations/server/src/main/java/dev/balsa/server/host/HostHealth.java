@@ -41,10 +41,22 @@ public final class HostHealth {
   private final RaftNode<?> main;
   private final @Nullable Shards<?, ?, ?> shards;
   private final Readiness readiness;
+  private final Duration maxLoopStall;
 
   /** {@code main} is the only group, or the catalog of {@code shards}. */
   public HostHealth(
       RaftHost host, RaftNode<?> main, @Nullable Shards<?, ?, ?> shards, Duration patience) {
+    this(host, main, shards, patience, Duration.ZERO);
+  }
+
+  /** The host is broken once a loop has been blocked for {@code maxLoopStall}, unless that is 0. */
+  HostHealth(
+      RaftHost host,
+      RaftNode<?> main,
+      @Nullable Shards<?, ?, ?> shards,
+      Duration patience,
+      Duration maxLoopStall) {
+    this.maxLoopStall = maxLoopStall;
     this.host = host;
     this.main = main;
     this.shards = shards;
@@ -67,7 +79,8 @@ public final class HostHealth {
    * does a halted group, whose entry can be skipped only while this process runs.
    */
   public boolean isBroken() {
-    return main.state() == NodeState.FAILED && main.haltedEntry().isEmpty();
+    return (main.state() == NodeState.FAILED && main.haltedEntry().isEmpty())
+        || (!maxLoopStall.isZero() && host.loopBlockedTime().compareTo(maxLoopStall) >= 0);
   }
 
   public boolean isReady() {
@@ -85,6 +98,7 @@ public final class HostHealth {
     details.put("id", host.self().id());
     details.put("state", main.state().name());
     details.put("caughtUp", readiness.isCaughtUp());
+    details.put("loopStalled", host.isLoopStalled());
     details.put("groups", nodes.size());
     details.put("serving", nodes.stream().filter(Readiness::serves).count());
     details.put("notServing", ids(nodes, node -> !Readiness.serves(node)));

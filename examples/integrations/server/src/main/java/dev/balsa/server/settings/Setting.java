@@ -111,6 +111,11 @@ public enum Setting {
       "remote.default-shard", Syntax.LONG, "", "Shard for commands and queries that name none"),
   MANAGEMENT_BIND(
       "management.bind", Syntax.TEXT, "", "host:port for /livez, /readyz and /metrics over HTTP"),
+  MAX_LOOP_STALL(
+      "max-loop-stall",
+      Syntax.DURATION,
+      "0s",
+      "Time after which a blocked event loop fails liveness; 0 for never"),
   METRICS_PER_GROUP(
       "metrics.per-group", Syntax.FLAG, "false", "Adds meters with a tag for each group"),
   METRICS_PER_PEER(

@@ -29,6 +29,7 @@ import dev.balsa.raft.wal.Wal;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -149,7 +150,8 @@ public final class KvMember implements AutoCloseable {
             machine,
             listener(standing, parts, leaderChanges, outdated));
     node.setLeaseReads(StartupSettings.leaseReads(config));
-    GuardedReplica replica = new GuardedReplica(node, directory.lacksEntries());
+    GuardedReplica replica =
+        new GuardedReplica(node, directory.lacksEntries(), config.options().maxLoopStall());
     outdated.thenRun(replica::condemn);
     ServiceContext context =
         new ServiceContext(
@@ -339,6 +341,11 @@ public final class KvMember implements AutoCloseable {
   /** Refuses all further requests, because the store may be wrong. */
   void refuseClients() {
     replica.condemn();
+  }
+
+  /** The thread on which Raft runs. */
+  Executor loop() {
+    return loops.raft();
   }
 
   /** The port on which it listens for clients. */

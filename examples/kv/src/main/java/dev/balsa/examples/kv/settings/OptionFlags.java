@@ -69,6 +69,14 @@ public final class OptionFlags {
   private boolean requireAllFounders;
 
   @Option(
+      names = "--max-loop-stall",
+      paramLabel = "DURATION",
+      description =
+          "fail /livez once the event loop has been blocked for this long; 0 for never (default:"
+              + " ${DEFAULT-VALUE})")
+  private String maxLoopStall = "0s";
+
+  @Option(
       names = "--scrub-bytes-per-second",
       paramLabel = "BYTES",
       description =
@@ -195,7 +203,8 @@ public final class OptionFlags {
         forceNewCluster,
         autoRepair,
         count("--scrub-bytes-per-second", scrubBytesPerSecond, Long.MAX_VALUE),
-        requireAllFounders);
+        requireAllFounders,
+        GoDuration.upToAYear("--max-loop-stall", maxLoopStall));
   }
 
   /**

@@ -19,6 +19,7 @@ import org.jspecify.annotations.NullMarked;
  * @param autoRepair whether it repairs corrupt or lost data instead of stopping
  * @param scrubBytesPerSecond how fast it verifies its files in the background; 0 for never
  * @param requireAllFounders whether the first election needs the votes of all founding members
+ * @param maxLoopStall how long its event loop may be blocked until liveness fails; zero for ever
  */
 @NullMarked
 public record ServerOptions(
@@ -31,7 +32,8 @@ public record ServerOptions(
     boolean forceNewCluster,
     boolean autoRepair,
     long scrubBytesPerSecond,
-    boolean requireAllFounders) {
+    boolean requireAllFounders,
+    Duration maxLoopStall) {
   /** The options of a member without flags. */
   public static final ServerOptions DEFAULTS =
       new OptionFlags().check(List.of(), List.of(), warning -> {});

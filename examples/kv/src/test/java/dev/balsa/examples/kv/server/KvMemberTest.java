@@ -4,6 +4,7 @@ package dev.balsa.examples.kv.server;
 import static dev.balsa.examples.kv.e2e.MemberWaits.awaitSettled;
 import static dev.balsa.raft.waiting.Waits.DEADLINE;
 import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -218,7 +219,11 @@ class KvMemberTest {
   }
 
   private String get(String path) throws IOException {
-    return send("GET " + path + " HTTP/1.1\r\nHost: m\r\nConnection: close\r\n\r\n");
+    return get(member.clientPort(), path);
+  }
+
+  private static String get(int port, String path) throws IOException {
+    return send(port, "GET " + path + " HTTP/1.1\r\nHost: m\r\nConnection: close\r\n\r\n");
   }
 
   @Test
@@ -315,6 +320,26 @@ class KvMemberTest {
                         "--data-dir=" + directory.resolve("other"))))
         .isInstanceOf(StartException.class)
         .hasMessageContaining("--listen-metrics-urls");
+  }
+
+  @Test
+  void theProbesFailWhileTheEventLoopIsBlocked() throws Exception {
+    int port = Ports.reserve();
+    start("--listen-metrics-urls=http://127.0.0.1:" + port, "--max-loop-stall=5s");
+    await(() -> get(port, "/readyz").startsWith("HTTP/1.1 200"));
+    CompletableFuture<Void> released = new CompletableFuture<>();
+    member.loop().execute(released::join);
+    try {
+      await(() -> get(port, "/livez").startsWith("HTTP/1.1 503"));
+      for (String path :
+          List.of("/readyz", "/readyz/serializable_read", "/health", "/health?serializable=true")) {
+        assertThat(get(port, path)).startsWith("HTTP/1.1 503").contains("event loop is stalled");
+      }
+    } finally {
+      released.complete(null);
+    }
+    await(() -> get(port, "/readyz").startsWith("HTTP/1.1 200"));
+    assertThat(get(port, "/livez")).startsWith("HTTP/1.1 200");
   }
 
   @Test

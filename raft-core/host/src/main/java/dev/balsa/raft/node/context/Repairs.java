@@ -37,6 +37,9 @@ public final class Repairs {
   private final TreeMap<Key, RepairStatus> open =
       new TreeMap<>(Comparator.comparingLong(Key::group).thenComparing(Key::kind));
 
+  /** A copy of {@link #open} for the probes, which must not wait for a report that is logging. */
+  private volatile List<RepairStatus> published = List.of();
+
   Repairs(MemberId self, Meters metrics, NodeListener listener, Mailbox control) {
     this.member = MemberId.text(self.id());
     this.metrics = metrics;
@@ -68,6 +71,7 @@ public final class Repairs {
     if (status.equals(before)) {
       return;
     }
+    published = List.copyOf(open.values());
     metrics.corruptionsFound.add(before == null ? 1 : 0);
     metrics.repairsCompleted.add(isOver ? 1 : 0);
     if (status.phase() == Phase.BLOCKED) {
@@ -104,10 +108,11 @@ public final class Repairs {
     for (Kind kind : Kind.values()) {
       open.remove(new Key(group, kind));
     }
+    published = List.copyOf(open.values());
   }
 
-  public synchronized List<RepairStatus> all() {
-    return List.copyOf(open.values());
+  public List<RepairStatus> all() {
+    return published;
   }
 
   /** Those of this group and of the whole directory. */

@@ -3,11 +3,13 @@ package dev.balsa.raft.node.sched;
 
 import dev.balsa.raft.node.Agent;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Several agents as one, for one thread to turn in this order. */
 public final class AgentGroup implements Agent {
   private final String name;
   private final List<Agent> agents;
+  private final AtomicBoolean isPastFirst = new AtomicBoolean();
 
   public AgentGroup(String name, List<Agent> agents) {
     this.name = name;
@@ -23,10 +25,17 @@ public final class AgentGroup implements Agent {
   public int doWork() {
     int work = 0;
     for (int i = 0; i < agents.size(); i++) {
+      isPastFirst.setOpaque(i > 0);
       work += agents.get(i).doWork();
       Interrupts.clear();
     }
+    isPastFirst.setOpaque(false);
     return work;
+  }
+
+  /** Whether an agent other than the first is running now. For any thread. */
+  public boolean isPastFirst() {
+    return isPastFirst.getOpaque();
   }
 
   @Override

@@ -2,6 +2,7 @@
 package dev.balsa.raft.node.threads;
 
 import dev.balsa.raft.node.Agent;
+import dev.balsa.raft.node.sched.AgentGroup;
 import dev.balsa.raft.node.sched.Interrupts;
 import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicLong;
@@ -58,6 +59,16 @@ final class Activity {
   /** Null until an executor has run the agent once. */
   @Nullable Thread thread() {
     return thread;
+  }
+
+  /** Changes whenever a call of {@link #doWork} begins or ends. */
+  long progress() {
+    return progress.getOpaque();
+  }
+
+  /** Whether this is a loop whose thread now runs the log worker or the apply worker. */
+  boolean isInWorker() {
+    return agent instanceof AgentGroup group && group.isPastFirst();
   }
 
   /** A number that identifies the call of {@link #doWork} in progress; 0 if there is none. */

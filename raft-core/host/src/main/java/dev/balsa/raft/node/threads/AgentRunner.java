@@ -76,7 +76,8 @@ final class AgentRunner implements Runner, Runnable {
     }
   }
 
-  private void wake() {
+  @Override
+  public void wake() {
     if (isSleeping) {
       isSleeping = false;
       LockSupport.unpark(thread);

@@ -100,7 +100,8 @@ final class ExecutorRunner implements Runner {
     }
   }
 
-  private void wake() {
+  @Override
+  public void wake() {
     if (!isStopped && state.get() != WOKEN && state.getAndSet(WOKEN) == IDLE) {
       try {
         executor.execute(turn);

@@ -5,6 +5,7 @@ import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.sched.LoopStalls;
 import dev.balsa.raft.node.sched.ReportThreads;
 import dev.balsa.raft.spi.Transport;
 import java.time.Duration;
@@ -17,11 +18,13 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Turns the agents of a host, each on a thread of its own. One more thread watches them: it logs
  * the stack of an agent that has been in one call for 5 seconds (or for the request timeout, if
- * that is shorter), and bounds the time that {@link #close} takes.
+ * that is shorter), and bounds the time that {@link #close} takes. Another one finds {@linkplain
+ * RaftHost#isLoopStalled stalled loops}.
  *
  * <p><b>Threads.</b> Safe for use by any thread.
  */
@@ -47,12 +50,16 @@ public final class HostThreads implements AutoCloseable {
   private final String name;
   private final List<Runner> runners;
   private final Watchdog watchdog;
+  private final LoopMonitor monitor;
+  private final Thread monitorThread;
 
   private HostThreads(RaftHost host, String name, List<Runner> runners, Watchdog watchdog) {
     this.watchdog = watchdog;
     this.host = host;
     this.name = name;
     this.runners = runners;
+    this.monitor = new LoopMonitor(LoopStalls.of(host), runners);
+    this.monitorThread = newThread(monitor, name + "-monitor");
   }
 
   private static final NanoClock SYSTEM_CLOCK =
@@ -111,6 +118,7 @@ public final class HostThreads implements AutoCloseable {
     try {
       runners.forEach(Runner::start);
       watchdog.start(runners);
+      threads.monitorThread.start();
     } catch (Throwable e) {
       // Those that have started would keep the JVM from exiting.
       threads.stop();
@@ -166,6 +174,8 @@ public final class HostThreads implements AutoCloseable {
   private void stop() {
     runners.forEach(Runner::stop);
     watchdog.stop();
+    monitor.stop();
+    LockSupport.unpark(monitorThread);
   }
 
   /**
@@ -222,6 +232,11 @@ public final class HostThreads implements AutoCloseable {
       return false;
     }
     runners.forEach(Runner::awaitEnd);
+    try {
+      monitorThread.join(Runner.END_WAIT_MILLIS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
     return true;
   }
 

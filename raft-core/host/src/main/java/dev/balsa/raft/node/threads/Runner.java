@@ -8,6 +8,9 @@ interface Runner {
 
   void start();
 
+  /** Has the agent run once more, even without work. Does not block. */
+  void wake();
+
   /** Turns it no more, but for a turn that has begun. */
   void stop();
 

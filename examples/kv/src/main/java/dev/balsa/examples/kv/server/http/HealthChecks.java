@@ -31,8 +31,10 @@ final class HealthChecks {
   /** As in etcd 3.6, but not part of {@code /readyz}, which learners have always passed. */
   private static final String NON_LEARNER = "non_learner";
 
-  /** Passes whenever the member responds: a read of its own state takes no lock and no I/O. */
+  /** Fails only for a stalled loop: a read of the member's own state takes no lock and no I/O. */
   private static final String SERIALIZABLE = "serializable_read";
+
+  private static final String STALLED = "the event loop is stalled";
 
   private static final Map<String, List<String>> CHECKS =
       Map.of(
@@ -75,19 +77,28 @@ final class HealthChecks {
       checks.removeAll(excluded);
     }
     boolean isVerbose = query.containsKey("verbose");
+    boolean isStalled =
+        uri.path().startsWith("/livez")
+            ? context.replica().needsRestart()
+            : context.replica().isLoopStalled();
+    Consumer<String> report = problem -> report(exchange, checks, isVerbose, isStalled, problem);
     if (checks.contains(LINEARIZABLE)
         && context.replica().isStateIncomplete()
         && !repairProblem().isEmpty()) {
-      report(exchange, checks, isVerbose, "the store is incomplete");
+      report.accept("the store is incomplete");
     } else if (checks.contains(LINEARIZABLE)) {
-      read(exchange, "there is no leader", problem -> report(exchange, checks, isVerbose, problem));
+      read(exchange, "there is no leader", report);
     } else {
-      report(exchange, checks, isVerbose, "");
+      report.accept("");
     }
   }
 
   private void report(
-      Exchange exchange, List<String> checks, boolean isVerbose, String readProblem) {
+      Exchange exchange,
+      List<String> checks,
+      boolean isVerbose,
+      boolean isStalled,
+      String readProblem) {
     StringBuilder lines = new StringBuilder();
     boolean isOk = true;
     for (String check : checks) {
@@ -95,6 +106,7 @@ final class HealthChecks {
           switch (check) {
             case CORRUPTION -> isCorrupt() ? "alarm activated: CORRUPT" : repairProblem();
             case LINEARIZABLE -> readProblem;
+            case SERIALIZABLE -> isStalled ? STALLED : "";
             case NON_LEARNER -> isLearner() ? "not supported for learner" : "";
             default -> "";
           };
@@ -141,7 +153,7 @@ final class HealthChecks {
     String repair = repairProblem();
     if (isSerializable) {
       // Used as a liveness probe, which must not kill a member in the middle of its repair.
-      respondHealth(exchange, "");
+      respondHealth(exchange, context.replica().needsRestart() ? STALLED : "");
     } else if (!repair.isEmpty()) {
       respondHealth(exchange, repair);
     } else {
@@ -161,6 +173,10 @@ final class HealthChecks {
 
   /** Tries a linearizable read. Reports its problem, empty for none, on the connection's thread. */
   private void read(Exchange exchange, String withoutLeader, Consumer<String> problem) {
+    if (context.replica().isLoopStalled()) {
+      problem.accept(STALLED);
+      return;
+    }
     if (context.replica().status().leader() == 0) {
       problem.accept(withoutLeader);
       return;

@@ -8,6 +8,7 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.node.ReplicaCondition.Limit;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
@@ -22,12 +23,14 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class GuardedReplica implements Replica {
   private final RaftNode<Result> node;
+  private final Duration maxLoopStall;
   private volatile boolean isBehind;
   private volatile boolean isCondemned;
 
   /** Guards a node that has just started; {@code lacksEntries} is what its log said before. */
-  public GuardedReplica(RaftNode<Result> node, boolean lacksEntries) {
+  public GuardedReplica(RaftNode<Result> node, boolean lacksEntries, Duration maxLoopStall) {
     this.node = node;
+    this.maxLoopStall = maxLoopStall;
     this.isBehind =
         lacksEntries
             || node.repairs().stream().anyMatch(each -> each.kind() == RepairStatus.Kind.SNAPSHOT);
@@ -47,6 +50,16 @@ public final class GuardedReplica implements Replica {
   @Override
   public boolean followsLeader() {
     return Replica.super.followsLeader() && !node.condition().has(Limit.DISK_BEHIND);
+  }
+
+  @Override
+  public boolean isLoopStalled() {
+    return node.host().isLoopStalled();
+  }
+
+  @Override
+  public boolean needsRestart() {
+    return !maxLoopStall.isZero() && node.host().loopBlockedTime().compareTo(maxLoopStall) >= 0;
   }
 
   @Override

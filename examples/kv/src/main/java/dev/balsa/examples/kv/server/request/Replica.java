@@ -7,6 +7,7 @@ import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RepairStatus;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -42,8 +43,18 @@ public interface Replica {
     return status().leader() != 0;
   }
 
+  /** Whether its event loop has stopped, for any reason. */
+  default boolean isLoopStalled() {
+    return false;
+  }
+
+  /** Whether its event loop has been blocked for {@code --max-loop-stall}. */
+  default boolean needsRestart() {
+    return false;
+  }
+
   /** This node, whose store may be served at once. */
   static Replica of(RaftNode<Result> node) {
-    return new GuardedReplica(node, false);
+    return new GuardedReplica(node, false, Duration.ZERO);
   }
 }
