@@ -10,7 +10,6 @@ import static dev.balsa.server.settings.Setting.REMOTE_BIND;
 import static dev.balsa.server.settings.SettingException.require;
 
 import dev.balsa.micrometer.BalsaMetrics;
-import dev.balsa.raft.diagnosis.Readiness;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftHostBuilder;
@@ -166,7 +165,7 @@ final class RunningMember implements AutoCloseable {
     metrics.include(factory::visitMetrics);
     meters.bind(metrics);
 
-    health = new HostHealth(host, node, shards, Readiness.PATIENCE);
+    health = factory.health(node, shards);
     supervise(node);
     LOG.info(
         "member {} has started in {}; peer port {}, remote port {}, management port {}",
