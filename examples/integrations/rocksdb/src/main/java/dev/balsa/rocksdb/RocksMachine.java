@@ -479,8 +479,8 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
   @Override
   public Checkpoint checkpoint(Path target) throws IOException {
     commitOpenBatches();
-    try (var checkpoint = org.rocksdb.Checkpoint.create(database())) {
-      checkpoint.createCheckpoint(RocksNative.nameOf(target)); // hard links to the table files
+    try {
+      RocksCheckpoints.create(database(), directory, target);
       return Checkpoint.COMPLETE;
     } catch (RocksDBException e) {
       throw RocksFailures.classify(directory, e);
