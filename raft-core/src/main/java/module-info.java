@@ -36,6 +36,7 @@ module dev.balsa.raft {
       dev.balsa.raft.simulator;
   exports dev.balsa.raft.health to
       dev.balsa.jdbc,
+      dev.balsa.raft.simulator,
       dev.balsa.remote,
       dev.balsa.server;
   exports dev.balsa.raft.service.shape to

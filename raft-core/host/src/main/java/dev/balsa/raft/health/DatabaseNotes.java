@@ -2,6 +2,8 @@
 package dev.balsa.raft.health;
 
 import dev.balsa.raft.spi.MachineContext;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.NullMarked;
 
 /** What only a database knows of itself. Safe for any thread. */
@@ -15,6 +17,9 @@ public final class DatabaseNotes {
 
   /** Whether reads see its open transaction, and so need no commit. */
   public volatile boolean readsOpenTransaction;
+
+  /** Mistakes in the machine that the simulator should report: the advice for each one's name. */
+  public final Map<String, String> warnings = new ConcurrentSkipListMap<>();
 
   /** The host's {@link MachineContext}. */
   public interface Source {

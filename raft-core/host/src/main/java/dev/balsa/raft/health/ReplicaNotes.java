@@ -2,6 +2,7 @@
 package dev.balsa.raft.health;
 
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param unencodable why its state cannot be encoded; null if nothing says so
  * @param fault its most severe one, if any
  * @param hasForeignReader see {@link DatabaseNotes#hasForeignReader}
+ * @param warnings see {@link DatabaseNotes#warnings}
  * @param outrunMembers those that answer this leader, but cannot catch up
  * @param disk measures its host's disk, and may block
  */
@@ -24,5 +26,6 @@ public record ReplicaNotes(
     @Nullable UnencodableState unencodable,
     @Nullable StorageFault fault,
     boolean hasForeignReader,
+    Map<String, String> warnings,
     List<Long> outrunMembers,
     Supplier<DiskUse> disk) {}

@@ -169,6 +169,7 @@ final class Replay<R, M extends TypedMachine<?, R>> implements AutoCloseable {
               ? new RejectionCheck(machine)
               : null;
       outcome = reference.apply(entry.index(), entry.bytes());
+      reference.reportWarnings(this::onWarning);
       if (before != null && outcome.kind() == Outcome.Kind.REJECTION) {
         onWarning(before.onRejected(entry.bytes(), outcome.code()));
       }

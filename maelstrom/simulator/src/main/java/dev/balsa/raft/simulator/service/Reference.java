@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.service;
 
+import dev.balsa.raft.health.DatabaseNotes;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.simulator.lint.Warning;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineContext;
 import dev.balsa.raft.spi.MachineControl;
@@ -14,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 public final class Reference<R, M extends TypedMachine<?, R>> implements AutoCloseable {
   private final M machine;
   private final TemporaryDirectory directory = new TemporaryDirectory();
+  private final DatabaseNotes notes = new DatabaseNotes();
 
   /** Whether the last entry was a command, fired a deadline or raised the version. */
   private boolean hasRunUserCode;
@@ -34,7 +38,8 @@ public final class Reference<R, M extends TypedMachine<?, R>> implements AutoClo
     this.machine = machine;
     if (machine instanceof DurableStateMachine<?> durable) {
       try {
-        durable.open(new Context(Files.createDirectory(directory.path().resolve("reference"))));
+        Path data = Files.createDirectory(directory.path().resolve("reference"));
+        durable.open(new Context(data, notes));
       } catch (IOException e) {
         close();
         throw new UncheckedIOException(e);
@@ -76,6 +81,11 @@ public final class Reference<R, M extends TypedMachine<?, R>> implements AutoClo
     return hasRunUserCode;
   }
 
+  /** Passes on all that the machine's database has warned of so far. */
+  public void reportWarnings(Consumer<Warning> sink) {
+    notes.warnings.forEach((name, advice) -> sink.accept(new Warning(name, advice)));
+  }
+
   /** Closes the machine, and deletes its files. */
   @Override
   public void close() {
@@ -95,7 +105,8 @@ public final class Reference<R, M extends TypedMachine<?, R>> implements AutoClo
     }
   }
 
-  private record Context(Path directory) implements MachineContext {
+  private record Context(Path directory, DatabaseNotes databaseNotes)
+      implements MachineContext, DatabaseNotes.Source {
     @Override
     public long clusterId() {
       return 1;

@@ -341,6 +341,7 @@ public final class GroupFeatures<R> {
         snapshots.unencodable(),
         health.faults().worst(),
         health.databaseNotes().hasForeignReader,
+        health.databaseNotes().warnings,
         snapshots.trimmer().catchUps().failingMembers(),
         disk::measure);
   }
