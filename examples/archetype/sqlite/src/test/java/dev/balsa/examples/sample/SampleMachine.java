@@ -66,9 +66,6 @@ final class SampleMachine extends JdbcMachine<Command, Result> implements Timed,
 
   SampleMachine() {
     super(SqlDatabase.sqlite(), PROTOCOL.commands(), PROTOCOL.results(), SQL_FILES.schema());
-    // Writes less to the disk. A connection that you open yourself then misses the latest answered
-    // writes, so read only through this machine.
-    useWriteBuffer();
   }
 
   /** The number of the newest SQL file. Return a higher one if a version changes only Java. */
