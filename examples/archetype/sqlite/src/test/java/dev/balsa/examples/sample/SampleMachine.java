@@ -49,11 +49,13 @@ import java.util.Optional;
  *       exception halts the service.
  * </ul>
  *
+ * <p>Once a release is deployed, freeze it before you edit this package, as README.md shows.
+ *
  * <p>Balsa makes one call at a time, so the methods need no locks.
  */
-final class SampleMachine extends JdbcMachine<Command, Result> implements Timed, Versioned {
+public final class SampleMachine extends JdbcMachine<Command, Result> implements Timed, Versioned {
   /** Answers all queries. Mark one that reads many rows as a report, or commands wait for it. */
-  static final QueryHandler<SampleMachine, Query, Result> QUERIES =
+  public static final QueryHandler<SampleMachine, Query, Result> QUERIES =
       QueryHandler.of(SampleMachine::answer).withReport(GetTotals.class, SampleMachine::totals);
 
   private static final MigrationFiles SQL_FILES =
@@ -64,11 +66,11 @@ final class SampleMachine extends JdbcMachine<Command, Result> implements Timed,
 
   private static final String SELECT_STOCK = "SELECT item, on_hand, reserved FROM stock ";
 
-  SampleMachine() {
+  public SampleMachine() {
     super(SqlDatabase.sqlite(), PROTOCOL.commands(), PROTOCOL.results(), SQL_FILES.schema());
   }
 
-  /** The number of the newest SQL file. Return a higher one if a version changes only Java. */
+  /** The number of the newest SQL file. Balsa uses that of runUntil or runsFrom if it is higher. */
   @Override
   public int supportedVersion() {
     return SQL_FILES.latestVersion();

@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
  */
 class SampleSimulationTest {
   /**
-   * New code must work at this version, since a cluster keeps it until you raise it. Increase it
-   * once no cluster, log or backup has it.
+   * Runs begin at this version, since a cluster keeps it until you raise it. Deleting a frozen copy
+   * with {@link Releases} increases it.
    */
   private static final int OLDEST_DEPLOYED_VERSION = 1;
 
