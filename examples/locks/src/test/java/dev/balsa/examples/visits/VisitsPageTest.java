@@ -34,6 +34,10 @@ class VisitsPageTest {
   private static final Duration DAY = Duration.ofDays(1);
 
   private static final class NewVisits extends Visits implements Versioned {
+    NewVisits() {
+      runUntil(2, new Visits());
+    }
+
     @Override
     public int supportedVersion() {
       return 2;
@@ -52,9 +56,7 @@ class VisitsPageTest {
     @Override
     long count(Visit visit) {
       long count = super.count(visit);
-      if (version() >= 2) {
-        update("UPDATE users SET login = LOWER(name) WHERE name = ?", visit.user());
-      }
+      update("UPDATE users SET login = LOWER(name) WHERE name = ?", visit.user());
       return count;
     }
   }
