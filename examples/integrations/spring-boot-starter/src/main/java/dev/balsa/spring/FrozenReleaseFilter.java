@@ -76,7 +76,9 @@ final class FrozenReleaseFilter extends TypeExcludeFilter {
       // A class file has the names of all that it calls as text.
       String code = file.getContentAsString(ISO_8859_1);
       String simpleName = Objects.requireNonNull(file.getFilename()).replace(".class", "");
+      // The current release may itself be in such a package, and its class names itself.
       if (code.contains("runUntil")
+          && !file.getURL().getPath().contains(folder + "/")
           && code.contains(RUN_UNTIL_DESCRIPTOR)
           && Pattern.compile(Pattern.quote(folder) + "(/\\w+)*/" + Pattern.quote(simpleName))
               .matcher(code)
