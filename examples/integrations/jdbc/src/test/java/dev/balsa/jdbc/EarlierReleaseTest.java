@@ -104,8 +104,7 @@ class EarlierReleaseTest {
 
   @Test
   void withoutTheCopyNoDeadlineFiresAndACommandStopsTheMember() {
-    try (var log = new CapturedLog();
-        var test = start(1, 1)) {
+    try (var test = start(1, 1)) {
       test.apply("timer");
       test.restart(() -> Stamps.chain(2, 2));
       test.advance(Duration.ofMinutes(1));
@@ -113,10 +112,10 @@ class EarlierReleaseTest {
       assertThatThrownBy(() -> test.apply("second"))
           .hasStackTraceContaining("uses application version 1 here")
           .hasStackTraceContaining("runUntil(2, copy)");
-      assertThat(log.lines("so no deadline fires")).hasSize(1);
 
       test.restart(() -> Stamps.chain(1, 2));
-      assertThat(test.read(Stamps::rows)).containsExactly("fired by 1:1", "second:1");
+      test.apply("third");
+      assertThat(test.read(Stamps::rows)).containsExactly("fired by 1:1", "second:1", "third:1");
     }
   }
 
@@ -148,6 +147,33 @@ class EarlierReleaseTest {
       cluster.forget(3);
       cluster.until(cluster.group(1).proposeOnce("new", "new")::isDone);
       assertThat(((Stamps) cluster.machines.get(1L)).rows()).containsExactly("old:1", "new:1");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aMemberWithoutTheCopyNeverMissesATimerOfTheOthers(boolean leads) throws IOException {
+    try (var cluster = new RewindCluster(directory)) {
+      cluster.start(() -> Stamps.chain(1, 1));
+      cluster.write("timer");
+      Queue<Integer> oldest = new ArrayDeque<>(List.of(1, 1, 2));
+      cluster.start(() -> Stamps.chain(oldest.remove(), 2));
+      if (leads != (cluster.leader().self().id() == 3)) {
+        cluster.await(cluster.leader().transferLeadership(leads ? 3 : 1));
+      }
+      cluster.tick(150);
+      if (leads) {
+        cluster.await(cluster.leader().raiseApplicationVersion(2));
+        cluster.write("new");
+        cluster.tick(5);
+        assertThat(cluster.machines.values())
+            .extracting(machine -> ((Stamps) machine).rows())
+            .containsOnly(List.of("fired by 2:1", "new:2"));
+      } else {
+        assertThatThrownBy(() -> cluster.node(3).terminated().getNow(null))
+            .hasStackTraceContaining("start it with the copy of the earlier release");
+        cluster.forget(3);
+      }
     }
   }
 

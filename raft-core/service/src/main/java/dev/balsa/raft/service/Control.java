@@ -15,11 +15,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A typed machine's replicated time and application version, which share one session row, and its
@@ -30,8 +29,6 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 final class Control implements MachineControl, ReplaySupervisor.Subject {
-  private static final Logger LOG = LoggerFactory.getLogger(TypedMachine.class);
-
   /** Below what the longest tick leaves of a table that has filled evenly: seven eighths. */
   private static final int NEARLY_FULL_PERCENT = 85;
 
@@ -73,8 +70,8 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
   /** Not replicated; saves a call of {@code nextDeadline} while the state has not changed. */
   private boolean isNothingDue;
 
-  private boolean isOfflineReplay;
-  private boolean hasWarnedOfTimers;
+  /** Whether the loaded state had a time, and so may have deadlines. */
+  private volatile boolean hasLoadedTime;
 
   private volatile long publishedTime;
   private volatile long publishedDeadline = NO_DEADLINE;
@@ -112,6 +109,7 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
     migrations.load(rows);
     byte[] row = rows.get(ROW);
     time = row == null ? 0 : SessionRows.longAt(row, 0);
+    hasLoadedTime = time > 0;
     isExact = row != null && row.length > ROW_BYTES;
     setVersion(row == null ? 1 : ByteBuffer.wrap(row).getInt(Long.BYTES));
     settings.load(rows, machine.schemaFingerprints());
@@ -143,6 +141,10 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
 
   /** Advances the time, and returns the machine's deadline. */
   long applyWithoutTimer(Operation.Time entry) throws Exception {
+    // The members that have the copy may call its onTime here, which the log does not show.
+    if (timeAfter(entry, time) > time && hasLoadedTime && !migrations.awaitsFirstRaise()) {
+      var unused = requireRunningCode();
+    }
     time = timeAfter(entry, time);
     isExact = entry.isExact();
     isNothingDue = false;
@@ -151,25 +153,7 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
   }
 
   void apply(Operation.Time entry) throws Exception {
-    if (runningCode() == null && usesTime() && !migrations.awaitsFirstRaise()) {
-      onTimeWithoutCode();
-    }
     isNothingDue = !maybeFire(applyWithoutTimer(entry));
-  }
-
-  /** The entry may have called the deleted copy's {@code onTime}, which the log does not show. */
-  private void onTimeWithoutCode() throws IOException {
-    if (isOfflineReplay) {
-      var unused = requireRunningCode();
-    } else if (!hasWarnedOfTimers && time > 0) {
-      // It must not stop: all members of a restored cluster pass such entries before their raise.
-      hasWarnedOfTimers = true;
-      LOG.warn(
-          "the group uses application version {}, and {} has no code for it, so no deadline fires. If other members run the code of that version, this replica can differ from theirs; start it with runUntil({}, copy), and run a state check",
-          appliedVersion,
-          machine.getClass().getName(),
-          oldestRunnableVersion());
-    }
   }
 
   /** The machine or copy that runs commands and timers now; null if that copy was deleted. */
@@ -182,14 +166,15 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
     // Newer rules would give this member other rows than the entry has given the others.
     if (code == null) {
       machine.skips.failedIndex = 0; // the entry is valid, so the member stops and offers no skip
+      int oldest = oldestRunnableVersion();
       throw new IOException(
           "the group uses application version %s here, but %s has the code only from version %s; start it with the copy of the earlier release, by runUntil(%s, copy) in place of runsFrom(%s). This member's data is kept"
               .formatted(
                   appliedVersion,
-                  machine.getClass().getName(),
-                  oldestRunnableVersion(),
-                  oldestRunnableVersion(),
-                  oldestRunnableVersion()));
+                  Objects.requireNonNull(machine.release.at(oldest)).getClass().getName(),
+                  oldest,
+                  oldest,
+                  oldest));
     }
     return code;
   }
@@ -448,12 +433,27 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
 
   @Override
   public byte[] timeEntry(long elapsedMillis, long floorMillis) {
-    return Operation.CODEC.encode(new Operation.Time(elapsedMillis, floorMillis));
+    return timeEntry(elapsedMillis, floorMillis, /* isExact= */ false);
   }
 
   @Override
   public byte[] exactTimeEntry(long elapsedMillis, long floorMillis) {
-    return Operation.CODEC.encode(new Operation.Time(elapsedMillis, floorMillis, true));
+    return timeEntry(elapsedMillis, floorMillis, /* isExact= */ true);
+  }
+
+  /**
+   * A leader without the code of the group's version lets the time stand still until the raise. No
+   * deadline then comes due on a member that has that code, and no member without it must stop.
+   */
+  private byte[] timeEntry(long elapsedMillis, long floorMillis, boolean isExact) {
+    boolean standsStill =
+        publishedVersion < oldestRunnableVersion()
+            && publishedTime > 0
+            && !migrations.awaitsFirstRaise();
+    return Operation.CODEC.encode(
+        standsStill
+            ? new Operation.Time(0, 0, isExact)
+            : new Operation.Time(elapsedMillis, floorMillis, isExact));
   }
 
   @Override
@@ -464,11 +464,6 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
   @Override
   public Optional<EntrySkipper> skipper() {
     return Optional.of(machine.skips);
-  }
-
-  @Override
-  public void beginOfflineReplay() {
-    isOfflineReplay = true;
   }
 
   @Override

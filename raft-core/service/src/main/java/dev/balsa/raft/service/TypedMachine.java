@@ -318,14 +318,20 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
     if (applied.rejection != null || applied.isDuplicate() || applied.value() == null) {
       return applied;
     }
+    String remedy = "correct the codec or the value of the result in the copy";
     try {
-      R own = results.decode(encodeRunningResult(applied.value()));
-      return Applied.of(own, index, false, applied.clock);
-    } catch (IOException | RuntimeException | StackOverflowError e) {
+      byte[] encoded = encodeRunningResult(applied.value());
+      remedy = "let the new release's result accept the old values";
+      return Applied.of(results.decode(encoded), index, false, applied.clock);
+    } catch (IOException
+        | RuntimeException
+        | StackOverflowError
+        | AssertionError
+        | LinkageError e) {
       // The state does not depend on the answer, and the members of the old release go on.
       String why =
-          "the command was applied at index %s by the previous release's code, but this release cannot read its result (%s); let the result's constructor accept the old values"
-              .formatted(index, e);
+          "the command was applied at index %s by the previous release's code, but this release cannot read its result (%s); %s"
+              .formatted(index, e, remedy);
       return Applied.rejected(
           new RejectedException(Reason.RESULT_UNREADABLE, why), index, applied.clock);
     }

@@ -31,9 +31,6 @@ public interface ReplaySupervisor {
 
   /** Implemented by a typed machine's {@code MachineControl}. */
   interface Subject {
-    /** Says that all further batches are of a finished log, which other code may have applied. */
-    void beginOfflineReplay();
-
     /** Applies to all further batches. Never for the machine of a running member. */
     void supervise(ReplaySupervisor supervisor);
   }

@@ -100,7 +100,13 @@ public final class FirstRaise implements GroupPart {
       boolean isLevelOpen =
           !LevelsInUse.isDecided(members) || (members.featureLevel() == 0 && !members.isBound());
       // A command at version 1 would run a frozen copy, or stop a member that has deleted it.
-      return isLevelOpen && (group.ticks() < levelDueAt || polls.migrations.needsFirstRaise());
+      if (isLevelOpen && group.ticks() >= levelDueAt && polls.migrations.needsFirstRaise()) {
+        LOG.warn(
+            "group {} is new, and takes no command before it has raised its application version, which needs all founders; start them",
+            group.id());
+        levelDueAt = NEVER;
+      }
+      return isLevelOpen && group.ticks() < levelDueAt;
     }
     // Ahead of the settings, after which the group would no longer look new. The second look at the
     // machine sees what it has applied since the first.

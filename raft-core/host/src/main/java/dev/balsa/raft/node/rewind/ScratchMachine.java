@@ -59,9 +59,6 @@ final class ScratchMachine implements MachineContext, Closeable {
   ScratchMachine(StateMachine<?> machine, CommittedLog log, Path output) throws IOException {
     this.machine = machine;
     this.log = log;
-    if (machine.machineControl().orElse(null) instanceof ReplaySupervisor.Subject subject) {
-      subject.beginOfflineReplay();
-    }
     this.root =
         Files.createTempDirectory(FileTrees.parent(output), output.getFileName() + ".scratch-");
   }
