@@ -78,6 +78,11 @@
     <!-- Fixed so that two builds of one commit are equal byte for byte. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
+    <!-- The number of the preview that this source becomes; see "Releasing" in CONTRIBUTING.md. The scripts read this line. -->
+    <balsa.preview>13</balsa.preview>
+    <!-- Set by the three parts of raft-core, so that a new commit does not change their jars and compile them again. -->
+    <release.record.skip>false</release.record.skip>
+
     <!-- Where the module's jar goes: a module with a script keeps it apart from the others, in target/main. -->
     <jar.directory>${project.build.directory}</jar.directory>
 
@@ -747,6 +752,54 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
+          <execution>
+            <!--
+              Puts the version, the preview and the commit into the jar; BalsaRelease reads them. The commit is the first of the
+              property balsa.commit, the one that "git archive" has written, and HEAD. See also balsa_identify in lib.sh.
+            -->
+            <id>record-release</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <skip>${release.record.skip}</skip>
+              <target xmlns:if="ant:if">
+                <condition property="has.git">
+                  <and>
+                    <available file="${maven.multiModuleProjectDirectory}/.git"/>
+                    <or>
+                      <available file="git" type="file" filepath="${env.PATH}"/>
+                      <available file="git.exe" type="file" filepath="${env.PATH}"/>
+                    </or>
+                  </and>
+                </condition>
+                <!-- Without the explicit directory, git would answer for any repository that contains this source. -->
+                <exec if:set="has.git" executable="git" failifexecutionfails="false" outputproperty="git.head" logError="true">
+                  <arg value="--git-dir=${maven.multiModuleProjectDirectory}/.git"/>
+                  <arg line="rev-parse HEAD"/>
+                </exec>
+                <loadfile property="archived.commit" srcFile="${maven.multiModuleProjectDirectory}/.mvn/commit.txt" quiet="true"/>
+                <loadresource property="balsa.commit" quiet="true">
+                  <string value="${archived.commit} ${git.head} unknown"/>
+                  <filterchain>
+                    <tokenfilter>
+                      <filetokenizer/>
+                      <replaceregex pattern=".*?([0-9a-f]{12}|unknown).*" replace="\1" flags="s"/>
+                    </tokenfilter>
+                  </filterchain>
+                </loadresource>
+                <echo file="${project.build.directory}/balsa-release.txt"
+                      >${project.version} preview ${balsa.preview} commit ${balsa.commit}</echo>
+                <!-- Only if it differs, because a rewritten jar makes Maven compile all modules above it. -->
+                <copy todir="${project.build.outputDirectory}/META-INF" overwrite="true">
+                  <fileset file="${project.build.directory}/balsa-release.txt">
+                    <different targetdir="${project.build.outputDirectory}/META-INF"/>
+                  </fileset>
+                </copy>
+              </target>
+            </configuration>
+          </execution>
           <execution>
             <!--
               Shows the scripts that this module's jars are being replaced, and when the whole build began. See balsa_is_packaged

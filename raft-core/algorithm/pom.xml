@@ -15,6 +15,7 @@
   <description>The Raft algorithm alone: deterministic and free of I/O</description>
 
   <properties>
+    <release.record.skip>true</release.record.skip>
     <release.skip>false</release.skip>
     <test.forks>2</test.forks>
     <test.compiler>${search.compiler}</test.compiler>

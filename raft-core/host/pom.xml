@@ -15,6 +15,7 @@
   <description>Runs the algorithm with a log, a transport and a state machine; published as part of raft-core</description>
 
   <properties>
+    <release.record.skip>true</release.record.skip>
     <test.forks>2</test.forks>
     <test.compiler>${search.compiler}</test.compiler>
   </properties>

@@ -106,6 +106,11 @@
       <outputDirectory>conf</outputDirectory>
       <fileMode>0644</fileMode>
     </file>
+    <file>
+      <source>${project.build.directory}/balsa-release.txt</source>
+      <destName>RELEASE</destName>
+      <fileMode>0644</fileMode>
+    </file>
     <!-- lib.sh recognizes the archive by this file. -->
     <file>
       <source>${project.basedir}/src/VERSION</source>

@@ -50,6 +50,20 @@ balsa_version() {
   fi
 }
 
+# balsa_identify: the version, the preview and the commit. In a checkout they are what a build would put into the jars now; see
+# record-release in pom.xml.
+balsa_identify() {
+  local preview commit
+  if [ -n "$BALSA_PACKAGED" ]; then
+    printf '%s\n' "$(<"$BALSA_ROOT/RELEASE")"
+    return
+  fi
+  preview=$(sed -n 's|.*<balsa.preview>\(.*\)</balsa.preview>.*|\1|p' "$BALSA_ROOT/pom.xml")
+  commit=$(grep -E '^[0-9a-f]{12}' "$BALSA_ROOT/.mvn/commit.txt" 2>/dev/null) ||
+    commit=$(git --git-dir="$BALSA_ROOT/.git" rev-parse HEAD 2>/dev/null) || commit=unknown
+  printf '%s preview %s commit %.12s\n' "$(balsa_version)" "$preview" "$commit"
+}
+
 # balsa_inspect_java: sets BALSA_JAVA_FILE to the file that BALSA_JAVA leads to, and BALSA_JAVA_VERSION to its version, such
 # as 17.0.15 or 1.8.0_392; empty if it reports none. Reading the runtime's release file saves starting a JVM.
 balsa_inspect_java() {

@@ -122,7 +122,7 @@ class ScriptTest {
   @Test
   void explainsBadArguments() throws Exception {
     start("--version");
-    assertThat(finish(0)).matches("ledger \\d.*\n");
+    assertThat(finish(0)).matches("ledger \\d\\S+ preview \\d+ commit \\w+\n");
     start("--help");
     assertThat(finish(0)).contains("ledger demo", "ledger member");
     start("dmeo");
