@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.raft.digest.CanonicalRows;
 import dev.balsa.raft.digest.Sha256;
 import dev.balsa.raft.spi.StateMachine.Snapshot;
 import java.io.BufferedOutputStream;
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 record H2State(Sql reader, Map<String, List<String>> columnsByTable, TableHashes hashes)
-    implements Snapshot {
+    implements Snapshot, CanonicalRows {
   private static final Set<Integer> BINARY_TYPES =
       Set.of(Types.BINARY, Types.VARBINARY, Types.BLOB, Types.JAVA_OBJECT);
 

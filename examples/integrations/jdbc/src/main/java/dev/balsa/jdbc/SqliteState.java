@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.raft.digest.CanonicalRows;
 import dev.balsa.raft.spi.StateMachine.Snapshot;
 import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 record SqliteState(SqlDatabase database, Sql reader, boolean isComplete, TableHashes hashes)
-    implements Snapshot {
+    implements Snapshot, CanonicalRows {
   @Override
   public void writeTo(OutputStream stream) throws IOException {
     DataOutputStream out =

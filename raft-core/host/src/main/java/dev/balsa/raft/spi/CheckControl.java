@@ -3,6 +3,7 @@ package dev.balsa.raft.spi;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +60,27 @@ public interface CheckControl {
     return 0;
   }
 
+  /**
+   * The application version that a member supports whose view has this format. It is 0 unless that
+   * view holds rows that must equal this member's, whichever version the two support.
+   */
+  default int supportedVersionOf(long format) {
+    return 0;
+  }
+
+  /** Whether this member's views hold rows, and it supports a higher version than the group's. */
+  default boolean isAheadOfGroup() {
+    return false;
+  }
+
+  /** What {@link #setRowComparison} has set since the state was last loaded. */
+  default RowComparison rowComparison() {
+    return RowComparison.NONE;
+  }
+
+  /** Keeps the comparison in memory, for the host's diagnosis. */
+  default void setRowComparison(RowComparison comparison) {}
+
   /** Sets the observer, before the group runs. Without one, a check entry does nothing. */
   void observe(Observer observer);
 
@@ -99,6 +121,18 @@ public interface CheckControl {
       long index, long lastEqualIndex, List<Long> stateDiffers, List<Long> sessionsDiffer) {
     /** Before the first check. */
     public static final Summary NONE = new Summary(0, 0, List.of(), List.of());
+  }
+
+  /**
+   * Whether the releases of an application have stored the same rows.
+   *
+   * @param index the log index of the check
+   * @param versions if the rows differ between releases, the application version that each compared
+   *     member supports, by its id; otherwise empty
+   */
+  record RowComparison(long index, Map<Long, Integer> versions) {
+    /** Before the first comparison. */
+    public static final RowComparison NONE = new RowComparison(0, Map.of());
   }
 
   /**

@@ -81,6 +81,7 @@ public record Diagnosis(List<Problem> problems) {
    */
   public static List<String> notices(Collection<HostReport> reports) {
     List<String> notices = new ArrayList<>(reports.stream().flatMap(CallNotices::of).toList());
+    ReleaseReport.notices(reports).forEach(notices::add);
     notices.addAll(ReplicaNotices.of(reports));
     notices.addAll(new ZoneRules(reports).notices());
     reports.stream()

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
 import java.util.zip.DeflaterOutputStream;
@@ -42,6 +43,7 @@ public final class HostReport {
   private static final Codec<OldCopy> COPY = Codec.of(OldCopy.class);
   private static final Codec<CopyReport> UNFINISHED = Codec.of(CopyReport.class);
   private static final Codec<CatalogReport> CATALOG = Codec.of(CatalogReport.class);
+  private static final Codec<ReleaseReport> RELEASE = Codec.of(ReleaseReport.class);
 
   private final long host;
   final List<ReplicaReport> replicas;
@@ -67,6 +69,9 @@ public final class HostReport {
   /** The copies of shards that have never served, by group; empty from older releases. */
   final Map<Long, CopyReport> unfinished = new TreeMap<>();
 
+  /** One element; none from older releases. */
+  final List<ReleaseReport> releases;
+
   /** A report as older releases make it. */
   HostReport(
       long host,
@@ -86,7 +91,9 @@ public final class HostReport {
       Collection<ReplicaDetails> details,
       List<OldCopy> copies,
       List<CheckReport> checks) {
-    this(host, replicas, shards, connected, catalog, details, copies, checks, List.of(), List.of());
+    this(
+        host, replicas, shards, connected, catalog, details, copies, checks, List.of(), List.of(),
+        List.of());
   }
 
   private HostReport(
@@ -99,7 +106,9 @@ public final class HostReport {
       List<OldCopy> copies,
       List<CheckReport> checks,
       List<ZoneReport> zones,
-      List<CopyReport> unfinished) {
+      List<CopyReport> unfinished,
+      List<ReleaseReport> releases) {
+    this.releases = releases;
     unfinished.forEach(each -> this.unfinished.put(each.group(), each));
     this.zones = zones;
     this.host = host;
@@ -134,7 +143,8 @@ public final class HostReport {
         List.of(),
         CheckReport.of(node).toList(),
         ZoneReport.of(node),
-        List.of());
+        List.of(),
+        List.of(ReleaseReport.of(List.of(node))));
   }
 
   /** The report of a host without {@link Shards}. */
@@ -165,7 +175,8 @@ public final class HostReport {
             .flatMap(node -> ZoneReport.of(node).stream())
             .distinct()
             .toList(),
-        List.of());
+        List.of(),
+        releaseOf(host));
   }
 
   /** The report of a host with shards, with its copy of the catalog. */
@@ -203,7 +214,14 @@ public final class HostReport {
         ZoneReport.of(shards.catalog()),
         unfinished.entrySet().stream()
             .map(copy -> new CopyReport(copy.getKey(), copy.getValue().toMillis()))
-            .toList());
+            .toList(),
+        releaseOf(view.host()));
+  }
+
+  private static List<ReleaseReport> releaseOf(RaftHost host) {
+    List<RaftNode<?>> nodes = new ArrayList<>();
+    host.runningGroups().forEach(id -> host.find(id).ifPresent(nodes::add));
+    return List.of(ReleaseReport.of(nodes));
   }
 
   private static List<ReplicaDetails> detailsOf(RaftHost host) {
@@ -235,6 +253,22 @@ public final class HostReport {
   }
 
   /**
+   * The host's release of Balsa, such as {@code 0.1.0-SNAPSHOT preview 13 commit 0123456789ab}. It
+   * is empty before preview 13.
+   */
+  public Optional<String> release() {
+    return releases.stream().map(ReleaseReport::balsa).findFirst();
+  }
+
+  /**
+   * The highest application version that the host's code supports. It is empty before preview 13,
+   * and if the host runs no group.
+   */
+  public Optional<Integer> supportedVersion() {
+    return releases.stream().map(ReleaseReport::supportedVersion).filter(v -> v > 0).findFirst();
+  }
+
+  /**
    * The report as at most {@link #MAX_BYTES} bytes.
    *
    * @throws IllegalStateException if it does not fit
@@ -252,6 +286,7 @@ public final class HostReport {
       write(out, CHECK, List.copyOf(checks.values()));
       write(out, ZONE, zones);
       write(out, UNFINISHED, List.copyOf(unfinished.values()));
+      write(out, RELEASE, releases);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -282,7 +317,8 @@ public final class HostReport {
           in.available() > 0 ? read(in, COPY) : List.of(),
           in.available() > 0 ? read(in, CHECK) : List.of(),
           in.available() > 0 ? read(in, ZONE) : List.of(),
-          in.available() > 0 ? read(in, UNFINISHED) : List.of());
+          in.available() > 0 ? read(in, UNFINISHED) : List.of(),
+          in.available() > 0 ? read(in, RELEASE) : List.of());
     } catch (RuntimeException e) {
       throw new IOException("malformed host report: " + e, e);
     }

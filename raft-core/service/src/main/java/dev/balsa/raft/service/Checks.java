@@ -3,6 +3,7 @@ package dev.balsa.raft.service;
 
 import static dev.balsa.raft.model.GatedFeature.SNAPSHOT_HASH_WITHOUT_SESSIONS;
 
+import dev.balsa.raft.digest.CanonicalRows;
 import dev.balsa.raft.digest.Sha256;
 import dev.balsa.raft.service.snapshot.BindingState;
 import dev.balsa.raft.service.snapshot.SnapshotMode;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +35,12 @@ final class Checks implements CheckControl, BindingState {
    */
   private static final int FORMAT = 1;
 
+  /**
+   * How many versions, from the group's on, a member looks for in another member's format. A member
+   * that is further ahead compares itself with the others.
+   */
+  private static final int TRIED_VERSIONS = 100;
+
   /** Receives corruption that a view has met. */
   volatile Consumer<IOException> onCorruption = failure -> {};
 
@@ -43,6 +51,8 @@ final class Checks implements CheckControl, BindingState {
   private volatile @Nullable Observer observer;
   private volatile Findings findings = Findings.NONE;
   private volatile Summary summary = Summary.NONE;
+  private volatile RowComparison rowComparison = RowComparison.NONE;
+  private volatile boolean viewsRows;
   private final AtomicLong lastCommandIndex = new AtomicLong();
 
   Checks(TypedMachine<?, ?> machine) {
@@ -52,6 +62,7 @@ final class Checks implements CheckControl, BindingState {
   void load(SessionRows rows) throws IOException {
     // The new state may have another history.
     summary = Summary.NONE;
+    rowComparison = RowComparison.NONE;
     byte[] row = rows.get(ROW);
     findings =
         row == null ? Findings.NONE : ((Operation.Found) Operation.CODEC.decode(row)).findings();
@@ -103,27 +114,7 @@ final class Checks implements CheckControl, BindingState {
 
   private View view() throws Exception {
     Snapshot binding = bindingHash();
-    long format =
-        hash(
-            Encoding.bytes(
-                out -> {
-                  out.writeInt(FORMAT);
-                  out.writeBoolean(machine instanceof Checked);
-                  // Newer code may describe the same state with more fields.
-                  out.writeInt(machine.control.supportedVersion());
-                  for (long step : machine.schemaFingerprints()) {
-                    out.writeLong(step);
-                  }
-                  // While requireEqualState() is deployed, members without it must not look odd.
-                  if (binding != null) {
-                    out.writeInt(StateHasher.FORMAT);
-                  }
-                  // During a move, a heap machine that is Checked describes its state differently.
-                  if (machine instanceof TypedDurableStateMachine<?, ?> durable
-                      && durable.succeedsHeap()) {
-                    out.writeBoolean(true);
-                  }
-                }));
+    long format = format(machine.control.supportedVersion(), binding != null, succeedsHeap());
     // The header has the count and the checksum of all rows, so they need not be copied.
     long sessions = hash(machine.table.rows.header());
     if (binding != null) {
@@ -140,9 +131,59 @@ final class Checks implements CheckControl, BindingState {
     }
   }
 
+  private long format(int supportedVersion, boolean hasBindingHash, boolean succeedsHeap) {
+    return hash(
+        Encoding.bytes(
+            out -> {
+              out.writeInt(FORMAT);
+              out.writeBoolean(machine instanceof Checked);
+              // Newer code may describe the same state with more fields.
+              out.writeInt(supportedVersion);
+              for (long step : machine.schemaFingerprints()) {
+                out.writeLong(step);
+              }
+              // While requireEqualState() is deployed, members without it must not look odd.
+              if (hasBindingHash) {
+                out.writeInt(StateHasher.FORMAT);
+              }
+              // During a move, a heap machine that is Checked describes its state differently.
+              if (succeedsHeap) {
+                out.writeBoolean(true);
+              }
+            }));
+  }
+
+  private boolean succeedsHeap() {
+    return machine instanceof TypedDurableStateMachine<?, ?> durable && durable.succeedsHeap();
+  }
+
+  /**
+   * A format is a hash, so this tries the likely versions. A match also proves that all else in the
+   * format is equal, such as the schema, and it needs no message that earlier releases lack.
+   */
+  @Override
+  public int supportedVersionOf(long format) {
+    if (!viewsRows) {
+      return 0;
+    }
+    boolean succeedsHeap = succeedsHeap();
+    return IntStream.concat(
+            IntStream.of(machine.control.supportedVersion()),
+            IntStream.iterate(machine.control.version(), each -> each + 1).limit(TRIED_VERSIONS))
+        .filter(version -> format(version, /* hasBindingHash= */ false, succeedsHeap) == format)
+        .findFirst()
+        .orElse(0);
+  }
+
+  @Override
+  public boolean isAheadOfGroup() {
+    return viewsRows && machine.control.supportedVersion() > machine.control.version();
+  }
+
   /** With the sessions in its hash, a reworded rejection would count as a different state. */
   private Snapshot stateOf(Checked checked) throws Exception {
     Snapshot view = checked.canonicalState();
+    viewsRows = view instanceof CanonicalRows;
     if (view instanceof TypedStateMachine.WithSessions snapshot
         && SNAPSHOT_HASH_WITHOUT_SESSIONS.isOn(machine.groupSettings().featureLevel())) {
       snapshot.release();
@@ -256,6 +297,16 @@ final class Checks implements CheckControl, BindingState {
   @Override
   public void setSummary(Summary summary) {
     this.summary = summary;
+  }
+
+  @Override
+  public RowComparison rowComparison() {
+    return rowComparison;
+  }
+
+  @Override
+  public void setRowComparison(RowComparison comparison) {
+    rowComparison = comparison;
   }
 
   @Override

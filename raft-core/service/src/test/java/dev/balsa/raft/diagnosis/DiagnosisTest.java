@@ -418,10 +418,13 @@ class DiagnosisTest {
         out.writeInt(0);
         out.writeInt(0);
         out.writeInt(0);
+        out.writeInt(0);
         out.writeUTF("a later section");
       }
     }
     assertThat(HostReport.decode(bytes.toByteArray()).replicas).containsExactly(replica);
+    assertThat(HostReport.decode(bytes.toByteArray()).release()).isEmpty();
+    assertThat(HostReport.decode(bytes.toByteArray()).supportedVersion()).isEmpty();
     assertThatThrownBy(() -> HostReport.decode(Arrays.copyOf(bytes.toByteArray(), 20)))
         .isInstanceOf(IOException.class);
   }

@@ -59,6 +59,7 @@ final class CheckRun {
   private final MemberQueries queries;
   private final RequestInbox requests;
   private final CheckControl control;
+  private final ReleaseComparison releases;
   private final long beganMillis;
   private long stepBegan;
   private Step step = Step.START;
@@ -80,6 +81,7 @@ final class CheckRun {
       MemberQueries queries,
       RequestInbox requests,
       CheckControl control,
+      ReleaseComparison releases,
       Kind kind,
       long now) {
     this.kind = kind;
@@ -88,6 +90,7 @@ final class CheckRun {
     this.queries = queries;
     this.requests = requests;
     this.control = control;
+    this.releases = releases;
     this.beganMillis = context.clock.epochMillis();
     this.stepBegan = now;
   }
@@ -179,6 +182,7 @@ final class CheckRun {
         binding = Comparison.of(index, status.membership(), answers);
         result = SoftDifference.STATE.mark(binding, answers);
       }
+      releases.compare(index, status.membership(), answers);
       retries = 0;
       record();
     }

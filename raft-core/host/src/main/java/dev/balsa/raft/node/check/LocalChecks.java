@@ -15,7 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
-import java.util.function.UnaryOperator;
+import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,6 +36,7 @@ final class LocalChecks implements CheckControl.Observer {
   private final GroupHandle group;
   private final CheckControl control;
   private final HeapViews views;
+  private final ReleaseComparison releases;
   private volatile boolean hashesDerivedState;
   private volatile OptionalLong hashedBytes = OptionalLong.empty();
 
@@ -44,11 +45,17 @@ final class LocalChecks implements CheckControl.Observer {
   private @Nullable Hashing hashing;
   private boolean isStopped;
 
-  LocalChecks(HostContext context, GroupHandle group, CheckControl control, HeapViews views) {
+  LocalChecks(
+      HostContext context,
+      GroupHandle group,
+      CheckControl control,
+      HeapViews views,
+      ReleaseComparison releases) {
     this.context = context;
     this.group = group;
     this.control = control;
     this.views = views;
+    this.releases = releases;
   }
 
   /** The size of the state when this replica last hashed it; empty before the first time. */
@@ -138,7 +145,13 @@ final class LocalChecks implements CheckControl.Observer {
     }
     if (view.state() != null) {
       views.onViewed("canonicalState() or state()", before);
-      start(id, view, before, UnaryOperator.identity());
+      start(
+          view,
+          before,
+          end -> {
+            onHashed(id, end);
+            releases.onHashed(id, index);
+          });
       return;
     }
     // Releases that hash a derived state differently must not be compared.
@@ -151,10 +164,9 @@ final class LocalChecks implements CheckControl.Observer {
     }
     // The sessions are compared even if this hash fails, or a restore cancels it.
     start(
-        id,
         new CheckControl.View(format, view.sessions(), derived),
         before,
-        end -> derivedAnswer(end, sessionsOnly));
+        end -> onHashed(id, derivedAnswer(end, sessionsOnly)));
   }
 
   private static Answer derivedAnswer(Answer end, Answer sessionsOnly) {
@@ -177,15 +189,10 @@ final class LocalChecks implements CheckControl.Observer {
     }
   }
 
-  private void start(
-      long id, CheckControl.View view, long beganNanos, UnaryOperator<Answer> toAnswer) {
+  private void start(CheckControl.View view, long beganNanos, Consumer<Answer> onEnd) {
     Hashing task =
         new Hashing(
-            context,
-            view,
-            context.clock.nanoTime() - beganNanos,
-            views.onUnencodable,
-            end -> onHashed(id, toAnswer.apply(end)));
+            context, view, context.clock.nanoTime() - beganNanos, views.onUnencodable, onEnd);
     synchronized (this) {
       hashing = task;
       if (isStopped) {

@@ -46,6 +46,7 @@ public final class StateChecks implements GroupPart {
   private final CheckControl control;
   private final LocalChecks local;
   private final EarlyChecks early;
+  private final ReleaseComparison releases;
   private final CheckReporter reporter;
   private final @Nullable CheckSchedule schedule;
   private @Nullable CheckRun run;
@@ -74,7 +75,8 @@ public final class StateChecks implements GroupPart {
     this.queries = queries;
     this.requests = requests;
     this.control = control;
-    this.local = new LocalChecks(context, group, control, views);
+    this.releases = new ReleaseComparison(context, group, queries, control);
+    this.local = new LocalChecks(context, group, control, views, releases);
     this.early =
         new EarlyChecks(context, group, control, local, views, core.status().appliedIndex());
     this.reporter = new CheckReporter(context, group.id(), control);
@@ -129,17 +131,22 @@ public final class StateChecks implements GroupPart {
 
   private synchronized void start(CompletableFuture<StateCheck> result, CheckRun.Kind kind) {
     current = result;
-    run = new CheckRun(context, queries, requests, control, kind, group.ticks());
+    run = new CheckRun(context, queries, requests, control, releases, kind, group.ticks());
     group.touch();
   }
 
   @Override
   public long dueTick() {
-    return run == null ? Math.min(scheduleAt, early.dueTick()) : EACH_TICK;
+    return run == null && !releases.isGathering()
+        ? Math.min(scheduleAt, early.dueTick())
+        : EACH_TICK;
   }
 
   @Override
   public void onTick(long now) {
+    if (releases.isGathering()) {
+      releases.advance(core.status().membership(), now);
+    }
     if (run != null) {
       advance(run, now);
     } else if (schedule != null && now >= scheduleAt) {
@@ -194,6 +201,7 @@ public final class StateChecks implements GroupPart {
   @Override
   public void stop() {
     early.postpone();
+    releases.close();
     if (run != null) {
       run.close();
     }

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.diagnosis;
+
+import dev.balsa.raft.node.BalsaRelease;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.spi.CheckControl.RowComparison;
+import dev.balsa.raft.spi.MachineControl;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * What a host runs, and whether it has seen other releases store other rows. Its components cannot
+ * change.
+ *
+ * @param balsa as {@link BalsaRelease} prints it
+ * @param supportedVersion the application version that all its groups support; 0 if none runs
+ */
+@NullMarked
+record ReleaseReport(String balsa, int supportedVersion, List<Rows> rows) {
+  /** The {@link RowComparison} of one group. */
+  record Rows(long group, long index, Map<Long, Integer> versions) {}
+
+  static ReleaseReport of(List<RaftNode<?>> nodes) {
+    List<Rows> rows = new ArrayList<>();
+    for (RaftNode<?> node : nodes) {
+      node.machineControl()
+          .flatMap(MachineControl::checks)
+          .map(checks -> checks.rowComparison())
+          .filter(last -> last.index() > 0)
+          .ifPresent(last -> rows.add(new Rows(node.group(), last.index(), last.versions())));
+    }
+    int supported =
+        nodes.stream()
+            .mapToInt(node -> node.machineControl().map(MachineControl::supportedVersion).orElse(1))
+            .min()
+            .orElse(0);
+    return new ReleaseReport(BalsaRelease.CURRENT.toString(), supported, rows);
+  }
+
+  /** One for all groups whose latest comparison has found a difference among the same hosts. */
+  static Stream<String> notices(Collection<HostReport> reports) {
+    Map<Long, Rows> latest = new TreeMap<>();
+    reports.stream()
+        .flatMap(report -> report.releases.stream())
+        .flatMap(release -> release.rows.stream())
+        .forEach(each -> latest.merge(each.group, each, (a, b) -> a.index >= b.index ? a : b));
+    Map<String, List<Long>> groups = new LinkedHashMap<>();
+    for (Rows each : latest.values()) {
+      if (!each.versions.isEmpty()) {
+        groups.computeIfAbsent(describe(each.versions), any -> new ArrayList<>()).add(each.group);
+      }
+    }
+    return groups.entrySet().stream()
+        .map(
+            each ->
+                "%s: the rows differ between releases: %s; either may be wrong, so stop the deploy, and do not raise the version (see docs/4-operate/runbook.md#the-rows-differ-between-releases)"
+                    .formatted(Step.named("group", each.getValue()), each.getKey()));
+  }
+
+  private static String describe(Map<Long, Integer> versions) {
+    Map<Integer, List<Long>> hosts = new TreeMap<>();
+    new TreeMap<>(versions)
+        .forEach(
+            (host, version) -> hosts.computeIfAbsent(version, any -> new ArrayList<>()).add(host));
+    return hosts.entrySet().stream()
+        .map(
+            each ->
+                "the one for application version %s on %s"
+                    .formatted(each.getKey(), Step.named("host", each.getValue())))
+        .collect(Collectors.joining(", and "));
+  }
+}
