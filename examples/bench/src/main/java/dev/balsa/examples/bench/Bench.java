@@ -3,6 +3,7 @@ package dev.balsa.examples.bench;
 
 import dev.balsa.examples.bench.measure.BenchException;
 import dev.balsa.examples.kv.launcher.LaunchException;
+import dev.balsa.raft.node.BalsaRelease;
 import java.io.PrintWriter;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -83,12 +84,11 @@ public final class Bench implements Runnable {
             + " memory, links, failover or restart");
   }
 
-  /** As the jar's manifest has it. */
+  /** As the jar has it. */
   static final class Version implements CommandLine.IVersionProvider {
     @Override
     public String[] getVersion() {
-      String version = Bench.class.getPackage().getImplementationVersion();
-      return new String[] {"bench " + (version == null ? "(not packaged)" : version)};
+      return new String[] {"bench " + BalsaRelease.CURRENT};
     }
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.admin;
 
+import dev.balsa.raft.node.BalsaRelease;
 import dev.balsa.remote.proto.GroupReport;
 import dev.balsa.remote.proto.MoveRequest;
 import dev.balsa.remote.proto.Placement;
@@ -82,6 +83,9 @@ public final class AdminTool {
       description = "Show this help.")
   boolean isHelp;
 
+  @Option(names = "--version", versionHelp = true, description = "Show this tool's release.")
+  boolean isVersion;
+
   /** The option of the commands that can concern one group. */
   static final class Group {
     @Option(
@@ -111,7 +115,9 @@ public final class AdminTool {
   static int run(Terminal terminal, String... arguments) {
     AdminTool tool = new AdminTool(terminal);
     try {
-      return Syntax.configure(new CommandLine(tool))
+      CommandLine parser = new CommandLine(tool);
+      parser.getCommandSpec().version("balsa-admin " + BalsaRelease.CURRENT);
+      return Syntax.configure(parser)
           .setOut(terminal.out)
           .setErr(terminal.err)
           .setExpandAtFiles(false)

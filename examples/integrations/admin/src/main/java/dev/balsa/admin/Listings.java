@@ -32,12 +32,15 @@ final class Listings {
             "groups",
             "leads",
             "max_level",
-            "zone");
+            "zone",
+            "max_version",
+            "release");
     Map<Long, String> zones = Problems.zones(survey).byHost();
     for (MemberReport host : survey.newest().getHostsList()) {
       long id = host.getId();
       Optional<HostReport> report =
           Optional.ofNullable(survey.answered.get(id)).map(Survey.Host::report);
+      var diagnosis = Optional.ofNullable(survey.answered.get(id)).flatMap(Problems::reportOf);
       table.add(
           id,
           host.getPeerAddress(),
@@ -51,7 +54,9 @@ final class Listings {
                       own.getGroupsList().stream().filter(group -> group.getLeader() == id).count())
               .orElse(null),
           report.map(HostReport::getSupportedFeatureLevel).orElse(null),
-          zones.get(id));
+          zones.get(id),
+          diagnosis.flatMap(own -> own.supportedVersion()).orElse(null),
+          report.isEmpty() ? null : diagnosis.flatMap(own -> own.release()).orElse("unknown"));
     }
     return table;
   }

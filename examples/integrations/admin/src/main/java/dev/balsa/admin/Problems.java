@@ -117,6 +117,11 @@ final class Problems {
     return host.report().getDiagnosis().isEmpty();
   }
 
+  /** Empty for a host whose release makes no such report. */
+  static Optional<HostReport> reportOf(Survey.Host host) {
+    return isOlder(host) ? Optional.empty() : Optional.of(decode(host));
+  }
+
   private static HostReport decode(Survey.Host host) {
     try {
       return HostReport.decode(host.report().getDiagnosis().toByteArray());

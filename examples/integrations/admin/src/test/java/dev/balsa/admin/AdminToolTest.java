@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.gson.JsonParser;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.netty.tls.Certificates;
+import dev.balsa.raft.node.BalsaRelease;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.service.Codec;
@@ -174,6 +175,9 @@ class AdminToolTest {
         .startsWith("HOST  PEER_ADDRESS")
         .contains(cluster.host(3).address)
         .hasLineCount(4);
+    assertThat(column("hosts", "release")).containsOnly(BalsaRelease.CURRENT.toString());
+    assertThat(column("hosts", "max_version")).containsOnly("2");
+    assertThat(run(0, "--version").strip()).isEqualTo("balsa-admin " + BalsaRelease.CURRENT);
     run(0, "transfer 3");
     run(0, "transfer 2");
     assertThat(column("groups", "leader")).containsExactly("2");

@@ -22,6 +22,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -57,6 +59,8 @@ public final class BalsaMetrics implements MeterBinder, AutoCloseable {
     wal = builder.wal;
     shards = builder.shards;
     tags = builder.tags;
+    Supplier<Stream<RaftNode<?>>> nodes = builder.nodes;
+    taggedKinds.add(parent -> new ReleaseMeters(parent, nodes));
     if (builder.perGroup) {
       taggedKinds.add(builder.groups);
     }
@@ -72,14 +76,17 @@ public final class BalsaMetrics implements MeterBinder, AutoCloseable {
   /** For a host and all its groups. */
   public static Builder of(RaftHost host) {
     return new Builder(
-        host.metrics(), parent -> new GroupMeters(parent, host::runningGroups, host::find));
+        host.metrics(),
+        parent -> new GroupMeters(parent, host::runningGroups, host::find),
+        () -> host.runningGroups().stream().flatMap(id -> host.find(id).stream()));
   }
 
   /** For a node that has its host to itself. */
   public static Builder of(RaftNode<?> node) {
     return new Builder(
         node.metrics(),
-        parent -> new GroupMeters(parent, () -> Set.of(node.group()), id -> Optional.of(node)));
+        parent -> new GroupMeters(parent, () -> Set.of(node.group()), id -> Optional.of(node)),
+        () -> Stream.of(node));
   }
 
   /**
@@ -184,6 +191,7 @@ public final class BalsaMetrics implements MeterBinder, AutoCloseable {
   public static final class Builder {
     private final HostMetrics host;
     private final Function<MeterSet, TaggedMeters> groups;
+    private final Supplier<Stream<RaftNode<?>>> nodes;
     private @Nullable NettyTransport transport;
     private @Nullable Wal wal;
     private @Nullable ShardMeters shards;
@@ -191,9 +199,13 @@ public final class BalsaMetrics implements MeterBinder, AutoCloseable {
     private boolean perGroup;
     private boolean perPeer;
 
-    private Builder(HostMetrics host, Function<MeterSet, TaggedMeters> groups) {
+    private Builder(
+        HostMetrics host,
+        Function<MeterSet, TaggedMeters> groups,
+        Supplier<Stream<RaftNode<?>>> nodes) {
       this.host = host;
       this.groups = groups;
+      this.nodes = nodes;
     }
 
     /** Adds the transport's totals. */

@@ -177,6 +177,7 @@ class BalsaMetricsTest {
       await(() -> registry.getMeters().size() == totals + ofType + 10);
       var runs = registry.get("balsa.type_runs").tags("kind", "command", "type", "Long");
       assertThat(runs.functionCounter().count()).isEqualTo(1);
+      await(() -> gauge("build.info", "supported_application_version", "1") == 1);
       await(() -> gauge("group_diverged", "group", "7") == 0);
       await(() -> gauge("group_odd_member", "group", "7") == 0);
       await(() -> gauge("group_leader", "group", "7") == 1);

@@ -239,7 +239,8 @@ public final class BalsaServer<C, R, M extends TypedMachine<C, R>> implements Au
     /**
      * Runs the server as the whole process. It reads the settings as {@link #start(String...)}
      * does, and blocks. SIGTERM and Ctrl-C {@linkplain BalsaServer#close close} the server, also
-     * during {@link #onStart}. It returns after {@code --help}, or once the server is closed.
+     * during {@link #onStart}. It returns after {@code --help} or {@code --version}, or once the
+     * server is closed.
      *
      * <p>If the first argument is {@code history} or {@code rewind}, it starts no server, works on
      * a {@link StoppedMember}, and returns.

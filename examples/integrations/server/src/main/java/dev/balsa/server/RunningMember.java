@@ -11,6 +11,7 @@ import static dev.balsa.server.settings.SettingException.require;
 
 import dev.balsa.micrometer.BalsaMetrics;
 import dev.balsa.raft.netty.NettyTransport;
+import dev.balsa.raft.node.BalsaRelease;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftHostBuilder;
 import dev.balsa.raft.node.RaftNode;
@@ -168,12 +169,14 @@ final class RunningMember implements AutoCloseable {
     health = factory.health(node, shards);
     supervise(node);
     LOG.info(
-        "member {} has started in {}; peer port {}, remote port {}, management port {}",
+        "member {} has started in {}; peer port {}, remote port {}, management port {}; Balsa {}, supports application version {}",
         host.self().id(),
         factory.layout().root().toAbsolutePath(),
         factory.bind(),
         remote.advertised().orElse("none"),
-        Objects.requireNonNullElse(managementAddress, "none"));
+        Objects.requireNonNullElse(managementAddress, "none"),
+        BalsaRelease.CURRENT,
+        node.machineControl().orElseThrow().supportedVersion());
   }
 
   /** Called first, so that liveness passes during a long restore or replay. */

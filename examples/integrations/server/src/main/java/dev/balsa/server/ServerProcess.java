@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.server;
 
+import dev.balsa.raft.node.BalsaRelease;
 import dev.balsa.raft.node.PeerRefusalException;
 import dev.balsa.server.settings.Setting;
 import dev.balsa.server.settings.SettingException;
@@ -30,6 +31,7 @@ final class ServerProcess {
         To try it:   --dev
         To found:    --id=1 --data-dir=DIR --members=1=HOST:PORT,2=HOST:PORT,3=HOST:PORT
         To join:     --id=4 --data-dir=DIR --join=HOST:PORT --peer.bind=HOST:PORT
+        Its release: --version
 
       %s
       Each setting is read from the file (balsa.data-dir=DIR), then from the environment
@@ -58,14 +60,21 @@ final class ServerProcess {
     return run(
         builder.setup,
         arguments,
+        () -> builder.machine().machineControl().orElseThrow().supportedVersion(),
         () -> new OfflineCommand(arguments).run(builder, System.out, System.err));
   }
 
   /** Blocks until the server has stopped, or runs {@code offline}, and returns the exit code. */
-  static int run(ServerSetup<?> setup, String[] arguments, IntSupplier offline) {
+  static int run(
+      ServerSetup<?> setup, String[] arguments, IntSupplier supportedVersion, IntSupplier offline) {
     if (Stream.of(arguments).anyMatch(Set.of("--help", "-h")::contains)) {
       System.out.println(USAGE);
       System.out.print(Setting.help());
+      return 0;
+    }
+    if (Stream.of(arguments).anyMatch("--version"::equals)) {
+      System.out.println("Balsa " + BalsaRelease.CURRENT);
+      System.out.println("supports application version " + supportedVersion.getAsInt());
       return 0;
     }
     if (OfflineCommand.isNamedBy(arguments)) {

@@ -14,6 +14,7 @@ import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.remote.RemoteServer;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -179,7 +180,8 @@ public final class ShardedServer<C, R, M extends TypedMachine<C, R>> implements 
 
     /** Returns the exit code. */
     int serve(String... arguments) {
-      return ServerProcess.run(setup, arguments, Builder::refuseOfflineCommand);
+      return ServerProcess.run(
+          setup, arguments, this::supportedVersion, Builder::refuseOfflineCommand);
     }
 
     /** As {@link BalsaServer.Builder#start(String...)}. */
@@ -199,7 +201,7 @@ public final class ShardedServer<C, R, M extends TypedMachine<C, R>> implements 
     }
 
     private ShardedServer<C, R, M> startOn(RunningMember member) throws IOException {
-      int version = inspectMachine(member);
+      int version = inspectMachine(member.factory.layout()::requirePlaceFor);
       Shards<C, R, M> shards =
           member.startShards(
               host -> {
@@ -214,11 +216,19 @@ public final class ShardedServer<C, R, M extends TypedMachine<C, R>> implements 
       return new ShardedServer<>(member, shards);
     }
 
+    private int supportedVersion() {
+      try {
+        return inspectMachine(machine -> {});
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
     /** Returns the supported version of a machine that is made for this purpose, and never runs. */
-    private int inspectMachine(RunningMember member) throws IOException {
+    private int inspectMachine(Consumer<M> check) throws IOException {
       M machine = Objects.requireNonNull(machines.apply(1), "the factory has returned no machine");
       try {
-        member.factory.layout().requirePlaceFor(machine);
+        check.accept(machine);
         return machine.machineControl().orElseThrow().supportedVersion();
       } finally {
         if (machine instanceof DurableStateMachine<?> unopened) {

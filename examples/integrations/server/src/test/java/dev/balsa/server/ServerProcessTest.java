@@ -4,6 +4,7 @@ package dev.balsa.server;
 import static dev.balsa.raft.waiting.Waits.awaitAsserted;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.node.BalsaRelease;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -82,10 +83,23 @@ class ServerProcessTest extends Servers {
   }
 
   @Test
+  void versionNamesBothReleasesAndStartsNothing() throws Exception {
+    launch(List.of(Total.class.getName()), soleMember("--version"));
+    assertThat(process.waitFor()).isZero();
+    assertThat(Files.readAllLines(log))
+        .contains("Balsa " + BalsaRelease.CURRENT, "supports application version 1");
+    assertThat(data()).doesNotExist();
+  }
+
+  @Test
   void sigtermDuringOnStartClosesTheServer() throws Exception {
     launch(List.of(UnfinishedStart.class.getName()), soleMember("--remote.bind="));
     terminateAfter("in onStart");
-    assertThat(log).content().contains("onClose has run");
+    assertThat(log)
+        .content()
+        .contains(
+            "onClose has run",
+            "member 1 runs Balsa " + BalsaRelease.CURRENT + ", and supports application version 1");
   }
 
   @ParameterizedTest

@@ -107,7 +107,11 @@ class ShardedServerTest extends Servers {
       awaitServed(() -> host.shards().raiseVersion(2));
       var metrics = URI.create("http://" + host.managementAddress() + "/metrics").toURL();
       try (var page = metrics.openConnection(Proxy.NO_PROXY).getInputStream()) {
-        assertThat(page).asString(UTF_8).contains("balsa_shards_lost");
+        assertThat(page)
+            .asString(UTF_8)
+            .contains("balsa_shards_lost")
+            .containsPattern(
+                "(?m)^balsa_build_info\\{commit=.*preview=.*supported_application_version=\"2\".*} 1$");
       }
     }
     assertThat(totalOf(startHost("--dev", members))).isEqualTo(5);

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.harness;
 
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
@@ -15,9 +18,12 @@ public final class Main {
   /** What is on the jar. */
   static final class Version implements CommandLine.IVersionProvider {
     @Override
-    public String[] getVersion() {
-      String version = Main.class.getPackage().getImplementationVersion();
-      return new String[] {"maelstrom " + (version == null ? "(not packaged)" : version)};
+    public String[] getVersion() throws IOException {
+      try (InputStream in = Main.class.getResourceAsStream("/META-INF/balsa-release.txt")) {
+        String release =
+            in == null ? "(not packaged)" : new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        return new String[] {"maelstrom " + release};
+      }
     }
   }
 

@@ -2,6 +2,7 @@
 package dev.balsa.raft.wal.tool;
 
 import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.node.BalsaRelease;
 import dev.balsa.raft.wal.LogInspector;
 import dev.balsa.raft.wal.OfflineRecovery;
 import dev.balsa.raft.wal.WalConfig;
@@ -102,8 +103,7 @@ public final class WalTool implements Runnable {
   static final class Version implements IVersionProvider {
     @Override
     public String[] getVersion() {
-      String version = WalTool.class.getPackage().getImplementationVersion();
-      return new String[] {"wal " + (version == null ? "of no released version" : version)};
+      return new String[] {"wal " + BalsaRelease.CURRENT};
     }
   }
 

@@ -2,13 +2,15 @@
 package dev.balsa.examples.kv.launcher;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -150,11 +152,20 @@ public final class ClusterCommand {
     return number;
   }
 
+  /** Reads the jar's file itself, because this module does not depend on the core. */
+  private static String release() {
+    try (InputStream in = ClusterCommand.class.getResourceAsStream("/META-INF/balsa-release.txt")) {
+      return in == null
+          ? "(not packaged)"
+          : new String(in.readAllBytes(), StandardCharsets.UTF_8).strip();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   private boolean run() throws InterruptedException {
     if (help || version) {
-      String release = ClusterCommand.class.getPackage().getImplementationVersion();
-      System.out.print(
-          help ? HELP : "balsa-cluster " + Objects.toString(release, "(not packaged)") + "\n");
+      System.out.print(help ? HELP : "balsa-cluster " + release() + "\n");
       return true;
     }
     require(!dataDirectory.isEmpty(), "--data-dir needs a value");

@@ -8,6 +8,7 @@ import dev.balsa.examples.kv.settings.ServerOptions;
 import dev.balsa.examples.kv.settings.WalDirectory;
 import dev.balsa.examples.kv.tls.TlsConfig;
 import dev.balsa.examples.kv.tls.TlsFlags;
+import dev.balsa.raft.node.BalsaRelease;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.wal.WalConfig;
 import java.time.Duration;
@@ -393,10 +394,8 @@ public final class ServerCommand implements Callable<MemberConfig> {
   static final class Version implements CommandLine.IVersionProvider {
     @Override
     public String[] getVersion() {
-      String version = ServerCommand.class.getPackage().getImplementationVersion();
       return new String[] {
-        "balsa-kv " + (version == null ? "(unpackaged)" : version),
-        "API version: " + MaintenanceService.API_VERSION
+        "balsa-kv " + BalsaRelease.CURRENT, "API version: " + MaintenanceService.API_VERSION
       };
     }
   }

@@ -2,6 +2,7 @@
 package dev.balsa.raft.simulator.tool;
 
 import com.sun.management.OperatingSystemMXBean;
+import dev.balsa.raft.node.BalsaRelease;
 import dev.balsa.raft.simulator.Faults;
 import dev.balsa.raft.simulator.Profile;
 import dev.balsa.raft.simulator.SeedResult;
@@ -224,8 +225,7 @@ public final class Simulate implements Callable<Integer> {
   static final class Version implements IVersionProvider {
     @Override
     public String[] getVersion() {
-      String version = Simulate.class.getPackage().getImplementationVersion();
-      return new String[] {"simulate " + (version == null ? "of no released version" : version)};
+      return new String[] {"simulate " + BalsaRelease.CURRENT};
     }
   }
 

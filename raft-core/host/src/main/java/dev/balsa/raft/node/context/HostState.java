@@ -44,6 +44,9 @@ public final class HostState {
   /** Its program has asked for a halt in place of the failure that would stop this node. */
   public volatile boolean allowsHalt;
 
+  /** Whether the log has named the release that this host runs. */
+  public final AtomicBoolean reportedRelease = new AtomicBoolean();
+
   /** Whether the log has said that a group runs below the newest feature level. */
   public final AtomicBoolean reportedOldLevel = new AtomicBoolean();
 

@@ -10,6 +10,7 @@ import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.model.RaftConfig;
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.model.Tombstone;
+import dev.balsa.raft.node.BalsaRelease;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.PeerRefusalException;
 import dev.balsa.raft.node.apply.GroupMachine;
@@ -21,6 +22,7 @@ import dev.balsa.raft.node.loop.GroupLoop;
 import dev.balsa.raft.node.loop.HostLoop;
 import dev.balsa.raft.node.peers.PeerGate;
 import dev.balsa.raft.node.repair.GroupRepair;
+import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.MigrationControl;
@@ -32,9 +34,13 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Brings a group up from what the log engine has of it, or begins it. */
 public final class GroupStart {
+  private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
+
   private GroupStart() {}
 
   /** Where a group comes from that the log engine does not know, or has not been admitted to. */
@@ -197,6 +203,7 @@ public final class GroupStart {
     }
     requireSupportedLevel(context, id, log);
     GroupMachine<R> machine = state.open(log);
+    maybeLogRelease(context, machine.control());
     long applied = state.recover(machine, log);
     LoggedShapes.check(context, id, machine.control(), applied, log);
     requireWorkingMigrations(id, machine.control(), log);
@@ -222,6 +229,17 @@ public final class GroupStart {
       loop.peers().introduce(id, origin.contacts(id));
     }
     return new GroupLoop<>(context, loop, state.health, gate, core, machine, log);
+  }
+
+  /** Once for each host. With shards, the first group is the catalog, which has their version. */
+  private static void maybeLogRelease(HostContext context, MachineControl control) {
+    if (context.state.reportedRelease.compareAndSet(false, true)) {
+      LOG.info(
+          "member {} runs Balsa {}, and supports application version {}",
+          MemberId.text(context.identity.member().id()),
+          BalsaRelease.CURRENT,
+          control == null ? 1 : control.supportedVersion());
+    }
   }
 
   /**
