@@ -18,6 +18,7 @@ import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.netty.TransportMetrics;
+import dev.balsa.raft.node.BalsaRelease;
 import dev.balsa.raft.node.HostMetrics;
 import dev.balsa.raft.node.Metric;
 import dev.balsa.raft.node.MetricVisitor;
@@ -29,6 +30,7 @@ import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.InfoSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.io.ByteArrayOutputStream;
@@ -169,11 +171,25 @@ public final class MemberMetrics {
     label(all, "etcd_server_version", "server_version", MaintenanceService.API_VERSION);
     label(all, "etcd_cluster_version", "cluster_version", CLUSTER_VERSION);
     label(all, "etcd_server_id", "server_id", Long.toHexString(context.memberId()));
+    collectRelease(all);
     collectPeers(all);
     if (!expiries.isEmpty()) {
       collectCertificates(all);
     }
     return all.build();
+  }
+
+  private static void collectRelease(MetricSnapshots.Builder all) {
+    BalsaRelease release = BalsaRelease.CURRENT;
+    Labels labels =
+        Labels.of(
+            "version", release.version(), "preview", release.preview(), "commit", release.commit());
+    all.metricSnapshot(
+        InfoSnapshot.builder()
+            .name("balsa_build")
+            .help("The release of Balsa, as labels.")
+            .dataPoint(InfoSnapshot.InfoDataPointSnapshot.builder().labels(labels).build())
+            .build());
   }
 
   private void collectRaft(MetricSnapshots.Builder all) {
