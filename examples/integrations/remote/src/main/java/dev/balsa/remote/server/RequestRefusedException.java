@@ -32,15 +32,15 @@ final class RequestRefusedException extends RaftException {
     return new RequestRefusedException("STOPPED", "the server is closing; use another host");
   }
 
-  /** For what a query has thrown. A rejection keeps its code. */
-  static RequestRefusedException ofQuery(Throwable thrown) {
+  /** For what a query has thrown, after a hint that may be empty. A rejection keeps its code. */
+  static RequestRefusedException ofQuery(String hint, Throwable thrown) {
     String code =
         RaftException.from(thrown) instanceof RejectedException rejection ? rejection.code() : "";
     String detail =
         thrown instanceof QueryStoppedException
             ? String.valueOf(thrown.getMessage())
             : thrown.toString();
-    return new RequestRefusedException("QUERY_FAILED", detail, code);
+    return new RequestRefusedException("QUERY_FAILED", hint + detail, code);
   }
 
   @Override

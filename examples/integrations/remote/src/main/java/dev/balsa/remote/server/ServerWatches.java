@@ -196,6 +196,8 @@ final class ServerWatches {
             return TaggedAnswer.of(
                 calls.answer(
                     replica.node(),
+                    query,
+                    replica.node().applicationVersion(),
                     () -> calls.handler().answer(replica.machine(), query),
                     key.version(),
                     maxAnswerBytes));

@@ -303,6 +303,8 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
             byte[] encoded =
                 answer(
                     replica.node(),
+                    query,
+                    replica.node().applicationVersion(),
                     () -> handler.answer(replica.machine(), query),
                     version,
                     output.maxBytes());
@@ -331,12 +333,15 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
       Output output) {
     output.beforeQuery();
     RaftNode<?> node = replica.node();
+    int inUse = node.applicationVersion(); // a raise may come while the report runs
     try {
       return new EncodedReport<A>(
           marked.report().apply(replica.machine(), query),
-          run -> Optional.ofNullable(answer(node, run::get, version, output.maxBytes())));
+          run ->
+              Optional.ofNullable(
+                  answer(node, query, inUse, run::get, version, output.maxBytes())));
     } catch (RuntimeException | Error e) {
-      throw refusalFor(node, e);
+      throw refusalFor(node, query, inUse, e);
     }
   }
 
@@ -362,25 +367,36 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
 
   /**
    * Runs a query and encodes its answer. Reports a failure, unless that is a deliberate rejection.
+   *
+   * @param inUse the application version of the state that it reads
+   * @param version the newest version whose components the client can decode
    */
   byte @Nullable [] answer(
-      RaftNode<?> node, Callable<@Nullable A> query, int version, int maxBytes) {
+      RaftNode<?> node, Q query, int inUse, Callable<@Nullable A> run, int version, int maxBytes) {
     QueryGuard guard = Objects.requireNonNull(QueryGuard.current());
     try {
-      return encodedAnswer(query, version, maxBytes, guard);
+      return encodedAnswer(run, version, maxBytes, guard);
     } catch (Exception | Error e) {
-      throw refusalFor(node, e);
+      throw refusalFor(node, query, inUse, e);
     }
   }
 
-  private static RequestRefusedException refusalFor(RaftNode<?> node, Throwable e) {
-    if (!(RaftException.from(e) instanceof RejectedException)) {
+  private RequestRefusedException refusalFor(RaftNode<?> node, Q query, int inUse, Throwable e) {
+    boolean isRejection = RaftException.from(e) instanceof RejectedException;
+    if (!isRejection) {
       HealthAccess.callsOf(node).onQueryThrew(node.group(), e);
     }
     if (e instanceof Error fatal && !(e instanceof StackOverflowError)) {
       throw fatal;
     }
-    return RequestRefusedException.ofQuery(e);
+    // Such a query is not refused in advance, because many work before the raise too.
+    int needed = isRejection ? 1 : protocol.queries().requiredVersion(query);
+    String hint =
+        needed > inUse
+            ? "the query needs application version %s, but the group uses %s; raise the version first. It failed with "
+                .formatted(needed, inUse)
+            : "";
+    return RequestRefusedException.ofQuery(hint, e);
   }
 
   private byte @Nullable [] encodedAnswer(
