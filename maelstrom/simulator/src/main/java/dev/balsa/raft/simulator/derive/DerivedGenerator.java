@@ -11,6 +11,7 @@ import dev.balsa.raft.simulator.search.DrawContext;
 import dev.balsa.raft.simulator.search.EarlierResults;
 import dev.balsa.raft.simulator.search.EarlierResults.Picker;
 import dev.balsa.raft.simulator.search.Slot;
+import dev.balsa.raft.simulator.service.Values;
 import dev.balsa.raft.simulator.time.Payloads;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.io.ByteArrayOutputStream;
@@ -22,6 +23,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -61,6 +63,18 @@ public final class DerivedGenerator<T> implements Draw.Generator<T> {
 
     boolean hasReplacement() {
       return replacement != null || children.stream().anyMatch(Node::hasReplacement);
+    }
+
+    /** Whether it is a number, or a record such as {@code Money(amount, currency)} around one. */
+    boolean isQuantity() {
+      if (slot.isIdentifier()) {
+        return false;
+      }
+      return shape.kind() == Kind.RECORD
+          ? type.isRecord()
+              && children.size() <= 2
+              && children.stream().filter(Node::isQuantity).count() == 1
+          : shape.kind() == Kind.SCALAR && Scalars.isNumber(shape.name());
     }
 
     /** Whether it is stored as a whole number, and so can take one of another width. */
@@ -230,11 +244,12 @@ public final class DerivedGenerator<T> implements Draw.Generator<T> {
       if (isWholeRecord || node.shape.kind() == Kind.CONTAINER || node.hasReplacement()) {
         return null;
       }
+      long seed = random.nextLong();
       Object value =
           context.reuse(
               node.slot,
               type -> node.type.isAssignableFrom(type) || (node.isInteger() && isInteger(type)),
-              random.nextLong());
+              seed);
       if (value == null) {
         return null;
       }
@@ -243,11 +258,28 @@ public final class DerivedGenerator<T> implements Draw.Generator<T> {
         if (wantsNeighbor && variesCase && value instanceof String text) {
           return encode(node, text.toUpperCase(Locale.ROOT));
         }
+        if (node.isQuantity()
+            && context.varies(node.slot, SeededRandom.ofSeed(seed).fork("vary"))) {
+          return belowOrAbove(node, value, scalars);
+        }
         byte[] bytes = encode(node, value);
         return wantsNeighbor ? scalars.neighbor(node.shape.name(), bytes) : bytes;
       } catch (IOException | RuntimeException e) {
         return null; // it is out of range, or a generic record with other type arguments
       }
+    }
+
+    private byte[] belowOrAbove(Node node, Object value, Scalars scalars) throws IOException {
+      if (node.shape.kind() == Kind.SCALAR) {
+        return scalars.belowOrAbove(node.shape.name(), encode(node, value));
+      }
+      ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+      bytes.write(node.children.size());
+      for (Node child : node.children) {
+        Object part = Objects.requireNonNull(Values.component(value, child.slot.component()));
+        bytes.write(child.isQuantity() ? belowOrAbove(child, part, scalars) : encode(child, part));
+      }
+      return bytes.toByteArray();
     }
 
     private byte[] encode(Node node, Object value) {

@@ -37,6 +37,9 @@ final class Scalars {
 
   private static final List<String> NAMES = List.of("ann", "bob", "cy", "dee", "eve");
 
+  private static final List<String> NUMBERS =
+      List.of("Byte", "Short", "Integer", "Long", "Float", "Double", "BigInteger", "BigDecimal");
+
   /** Components that probably hold milliseconds since the epoch. */
   private static final Pattern TIME_NAME =
       Pattern.compile(".*At(Millis)?|(?i:.*(time|timestamp|deadline|until|expiry)(millis)?)");
@@ -148,6 +151,35 @@ final class Scalars {
       return encode(time.plusMillis(step));
     }
     return decoded instanceof Duration time ? encode(time.plusMillis(step)) : value;
+  }
+
+  static boolean isNumber(String type) {
+    return NUMBERS.contains(type);
+  }
+
+  /**
+   * A number between zero and an encoded one, such as a part of a price, or up to twice as large.
+   *
+   * @throws RuntimeException if the type cannot hold it, or the given one is not finite
+   */
+  byte[] belowOrAbove(String type, byte[] value) throws IOException {
+    Object decoded = CODECS.get(ordinary(type, "").getClass()).decode(value);
+    BigDecimal number = new BigDecimal(decoded.toString());
+    // In units of the last digit, because a service may reject further decimal places.
+    BigInteger units = number.unscaledValue();
+    long gap = units.abs().min(BigInteger.valueOf(Long.MAX_VALUE)).longValue() - 1;
+    long step = random.between(1, Math.max(1, gap)) * (units.signum() < 0 ? -1 : 1);
+    BigDecimal other = number.add(BigDecimal.valueOf(any(-step, -step, step), number.scale()));
+    return switch (type) {
+      case "Byte" -> encode(other.byteValueExact());
+      case "Short" -> encode(other.shortValueExact());
+      case "Integer" -> encode(other.intValueExact());
+      case "Long" -> encode(other.longValueExact());
+      case "Float" -> encode(other.floatValue());
+      case "Double" -> encode(other.doubleValue());
+      case "BigInteger" -> encode(other.toBigIntegerExact());
+      default -> encode(other);
+    };
   }
 
   private String name() {

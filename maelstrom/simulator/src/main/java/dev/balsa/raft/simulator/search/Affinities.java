@@ -42,8 +42,16 @@ final class Affinities {
 
   private record Pair(Slot slot, @Nullable Origin origin) {}
 
+  private record Variation(Slot slot, boolean isVaried) {}
+
   final Prerequisites prerequisites = new Prerequisites();
   private final Map<Pair, Affinity> known = new LinkedHashMap<>();
+  private final Map<Variation, Affinity> variations = new LinkedHashMap<>();
+
+  /** How well the component does with an earlier number that is changed in size, or is not. */
+  Affinity ofVariation(Slot slot, boolean isVaried) {
+    return variations.computeIfAbsent(new Variation(slot, isVaried), any -> new Affinity(0));
+  }
 
   /** A null origin stands for new values. */
   Affinity of(Slot slot, @Nullable Origin origin) {

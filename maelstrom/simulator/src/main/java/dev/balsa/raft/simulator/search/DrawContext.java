@@ -7,6 +7,7 @@ import dev.balsa.raft.simulator.search.EarlierValues.Value;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
@@ -32,6 +33,12 @@ public final class DrawContext {
   /** So many choices ignore what the machine has accepted, because rejections need testing too. */
   private static final int UNINFORMED_ONE_IN = 6;
 
+  /** The share of reused numbers that change in size, if the machine accepts those as often. */
+  private static final double VARIED_SHARE = 0.4;
+
+  /** The least part of that share, so that an unlucky start does not end the variation. */
+  private static final double MIN_VARIED_FACTOR = 0.2;
+
   private static final int MAX_AGE = 255;
 
   /** How much more likely a type of command is once its prerequisites are met. */
@@ -44,6 +51,9 @@ public final class DrawContext {
 
   /** The answer to each call of {@link #reuse}, traced back to where the value first appeared. */
   private final List<@Nullable Value> reused = new ArrayList<>();
+
+  /** The answer to each call of {@link #varies}. */
+  private final List<Boolean> varied = new ArrayList<>();
 
   private final List<Affinity> used = new ArrayList<>();
 
@@ -60,6 +70,8 @@ public final class DrawContext {
 
   /** The choices to repeat; null in an original draw. */
   private @Nullable Iterator<@Nullable Value> original;
+
+  private Iterator<Boolean> originalVaried = Collections.emptyIterator();
 
   DrawContext(long runSeed, long nowMillis, EarlierValues earlier, Affinities affinities) {
     this.runSeed = runSeed;
@@ -127,6 +139,23 @@ public final class DrawContext {
     used.add(affinities.of(slot, value == null ? null : value.origin()));
     reused.add(value == null ? null : firstAppearance(value));
     return value == null ? null : value.content();
+  }
+
+  /**
+   * Whether a reused number should be replaced by a smaller or larger one. It seldom is if the
+   * machine rejects such numbers, as it does for an id.
+   */
+  public boolean varies(Slot slot, SeededRandom random) {
+    double draw = random.nextDouble();
+    if (original != null) {
+      return originalVaried.hasNext() && originalVaried.next();
+    }
+    double factor =
+        affinities.ofVariation(slot, true).weight() / affinities.ofVariation(slot, false).weight();
+    boolean isVaried = draw < VARIED_SHARE * Math.max(MIN_VARIED_FACTOR, Math.min(1, factor));
+    used.add(affinities.ofVariation(slot, isVaried));
+    varied.add(isVaried);
+    return isVaried;
   }
 
   /**
@@ -260,6 +289,7 @@ public final class DrawContext {
   DrawContext repeatIn(EarlierValues shorter) {
     DrawContext again = new DrawContext(runSeed, nowMillis, shorter, affinities);
     again.original = reused.iterator();
+    again.originalVaried = varied.iterator();
     again.type = type;
     return again;
   }

@@ -24,6 +24,12 @@ public record Slot(String owner, String component) {
     return theirs.isEmpty() || own.stream().anyMatch(other.allWords()::contains) ? 1 : 0;
   }
 
+  /** Whether the name suggests a number that identifies something, and so has no size. */
+  public boolean isIdentifier() {
+    List<String> own = words(component);
+    return !own.isEmpty() && List.of("id", "token", "key").contains(own.get(own.size() - 1));
+  }
+
   private List<String> allWords() {
     return words(owner + "_" + component);
   }
