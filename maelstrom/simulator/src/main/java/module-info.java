@@ -7,6 +7,7 @@ module dev.balsa.raft.simulator {
   requires dev.balsa.raft.netty;
   requires dev.balsa.raft.wal;
   requires java.management;
+  requires java.sql;
   requires jdk.management;
   requires static info.picocli;
   requires static org.jspecify;

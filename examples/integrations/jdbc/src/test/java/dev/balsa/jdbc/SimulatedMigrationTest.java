@@ -190,7 +190,7 @@ class SimulatedMigrationTest {
     }
     assertThatThrownBy(withoutModel(Clocked::new)::check)
         .isInstanceOf(SimulationFailure.class)
-        .hasMessageContainingAll("different states", "balance|", "local clock");
+        .hasMessageContainingAll("different states", "balance|amount=", "local clock");
   }
 
   @Test
@@ -200,7 +200,9 @@ class SimulatedMigrationTest {
                     .invariant("unchanged", balance -> balance.amount() == 100)
                 ::check)
         .hasMessageContainingAll(
-            "after 2 steps", "1. raise the version to 2", "last step:\n  cents|100\nstate after");
+            "after 2 steps",
+            "1. raise the version to 2",
+            "last step:\n  cents|amount=100\nstate after");
   }
 
   @Test

@@ -150,7 +150,7 @@ class SimulatedMoveTest {
     assertThatThrownBy(moveTo(forgetful)::checkWithoutFaults)
         .hasMessageContainingAll("after 1 step", "has imported another state");
     assertThat(violationOf(forgetful))
-        .contains("has imported another state", "only after the import: ", "counts|name");
+        .contains("has imported another state", "only after the import: ", "counts|name=name");
   }
 
   @Test

@@ -99,7 +99,8 @@ class DerivedJobsTest {
     }
     assertThatThrownBy(derived(Numbering::new)::check)
         .hasMessageContaining("the instance field Numbering.submitted")
-        .hasMessageFindingMatch("only .*: jobs\\|-\\d+\\|x+\\.\\.\\.x+ number \\d+\\|NOTE")
+        .hasMessageFindingMatch(
+            "only .*: jobs\\|id=-\\d+\\|payload=x+\\.\\.\\.x+ number \\d+\\|state=NOTE")
         .hasMessageNotContaining("at byte");
   }
 

@@ -32,6 +32,7 @@ import dev.balsa.raft.simulator.service.Values;
 import dev.balsa.raft.simulator.time.Payloads;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.spi.DurableStateMachine;
+import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -89,8 +90,7 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
             spec.rules(),
             spec.warnings(),
             verdict);
-    this.earlier =
-        new EarlierResults(reference.machine().machineControl().orElseThrow()::nowMillis);
+    this.earlier = new EarlierResults(control()::nowMillis);
     earlier.begin(seed);
     earlier.guideBy(learned.newGuide());
     this.outcomes = outcomes;
@@ -106,6 +106,10 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
 
   Timeline timeline() {
     return timeline;
+  }
+
+  private MachineControl control() {
+    return reference.machine().machineControl().orElseThrow();
   }
 
   private long nowNanos() {
@@ -124,6 +128,10 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
 
   @Override
   public Question<Applied<R>> next(SeededRandom chance, long client, long sequence) {
+    // An old release may found the group below runsFrom, where the new one cannot replay a command.
+    if (rollout.hasOlderCode() && rollout.version() < control().oldestRunnableVersion()) {
+      return new Read(null);
+    }
     if (chance.oneIn(READ_ONE_IN)) {
       return new Read(
           queries.isEmpty()
@@ -134,12 +142,22 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
     }
     for (int draws = 1; ; draws++) {
       Draw<C> draw = new Draw<>(generator, codec, chance, earlier);
-      if (codec.requiredVersion(draw.command()) <= rollout.version()
-          || chance.oneIn(TOO_EARLY_ONE_IN)
-          || draws == MAX_DRAWS) {
+      if (!isUnreadableOnOldMembers(draw.command())
+          && (codec.requiredVersion(draw.command()) <= rollout.version()
+              || chance.oneIn(TOO_EARLY_ONE_IN)
+              || draws >= MAX_DRAWS)) {
         return new Write(draw);
+      } else if (draws >= MAX_DRAWS) {
+        return new Read(null);
       }
     }
+  }
+
+  /** Such as a value that only the new record's constructor accepts, which needs no @Since. */
+  private boolean isUnreadableOnOldMembers(C command) {
+    return rollout.hasOlderCode()
+        && codec.requiredVersion(command) <= control().version()
+        && LogEntry.isRefusedForCopy(control(), codec.encode(command));
   }
 
   @Override
@@ -157,9 +175,16 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
     try {
       Outcome outcome = Outcome.of(member.delegate(), result);
       Draw<C> draw = sent.get(ledger.commandIn(entry));
-      timeline.onApplied(new LogEntry(member.lastApplied(), entry, draw), nowNanos(), outcome);
+      LogEntry applied = new LogEntry(member.lastApplied(), entry, draw);
+      timeline.onApplied(applied, nowNanos(), outcome);
+      MachineControl control = control();
+      long deadline = control.deadlineMillis();
       boolean isOlder = rollout.isOlder(member.delegate());
       Outcome first = reference.onApplied(member, isOlder, entry, outcome);
+      if (first != null && control.usesTime()) {
+        outcomes.addTimedEntry(
+            control.version(), applied.kind(control), deadline <= control.nowMillis());
+      }
       if (first != null && draw != null) {
         // From the reference, because a member with the old code returns that code's classes.
         earlier.add(draw, draw.command(), first);

@@ -32,6 +32,7 @@ final class ReportText {
       text.addFigures();
     }
     text.addOutcomes();
+    text.addOnTimeCalls();
     text.addChecks();
     text.addExcuses();
     text.addMissingFaults();
@@ -84,6 +85,16 @@ final class ReportText {
         report.outcomes().entrySet().stream()
             .filter(type -> OutcomeCounts.isRare(type.getValue(), FEW_SUCCESSES, RARE_ONE_IN))
             .map(Map.Entry::getKey)
+            .toList());
+  }
+
+  private void addOnTimeCalls() {
+    addList(
+        "Calls of onTime: ",
+        report.onTimeCalls().entrySet().stream()
+            .map(
+                each ->
+                    String.format(Locale.ROOT, "%,d at version %d", each.getValue(), each.getKey()))
             .toList());
   }
 

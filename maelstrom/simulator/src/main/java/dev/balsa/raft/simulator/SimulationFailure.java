@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator;
 
+import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.search.Counterexample;
 import java.io.IOException;
@@ -46,6 +47,10 @@ public final class SimulationFailure extends AssertionError {
 
   static SimulationFailure ofWarnings(long seed, String warnings) {
     return new SimulationFailure(withoutCluster(seed, "Warning: " + warnings), warnings);
+  }
+
+  static SimulationFailure ofSchemaEdit(long seed, String edit) {
+    return new SimulationFailure(withoutCluster(seed, Property.NO_FAILURE + ": " + edit), edit);
   }
 
   private static SeedResult withoutCluster(long seed, String violation) {

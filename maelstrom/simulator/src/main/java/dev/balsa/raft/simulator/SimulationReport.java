@@ -5,6 +5,7 @@ import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.Marks;
 import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.nemesis.FaultKind;
+import dev.balsa.raft.simulator.search.OutcomeCounts;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -31,6 +32,8 @@ import java.util.TreeMap;
  * @param outcomes for a {@link TypedSimulation}: by type of command, how many of the clients' calls
  *     ended as {@code succeeded} or {@code rejected as CODE}. A type that was never sent has none
  * @param warnings for a {@link TypedSimulation}: the likely mistakes that were not allowed
+ * @param onTimeCalls for a {@link TypedSimulation} of a machine with time: by application version,
+ *     how often {@code onTime} ran in the search and in the seeds, counted once per log entry
  */
 public record SimulationReport(
     long seeds,
@@ -47,7 +50,8 @@ public record SimulationReport(
     SortedMap<String, Long> marks,
     long uncheckedRejections,
     SortedMap<String, SortedMap<String, Long>> outcomes,
-    List<String> warnings) {
+    List<String> warnings,
+    SortedMap<Integer, Long> onTimeCalls) {
   /** No run yet. */
   public static final SimulationReport NONE =
       new SimulationReport(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, new TreeMap<>(), new TreeMap<>());
@@ -59,6 +63,43 @@ public record SimulationReport(
     outcomes.replaceAll((type, counts) -> Collections.unmodifiableSortedMap(new TreeMap<>(counts)));
     outcomes = Collections.unmodifiableSortedMap(outcomes);
     warnings = List.copyOf(warnings);
+    onTimeCalls = Collections.unmodifiableSortedMap(new TreeMap<>(onTimeCalls));
+  }
+
+  /** A report without calls of {@code onTime}. */
+  public SimulationReport(
+      long seeds,
+      long vacuous,
+      long events,
+      long virtualNanos,
+      long acknowledged,
+      long reads,
+      long refused,
+      long unknown,
+      long leaders,
+      long crashes,
+      SortedMap<String, Long> faults,
+      SortedMap<String, Long> marks,
+      long uncheckedRejections,
+      SortedMap<String, SortedMap<String, Long>> outcomes,
+      List<String> warnings) {
+    this(
+        seeds,
+        vacuous,
+        events,
+        virtualNanos,
+        acknowledged,
+        reads,
+        refused,
+        unknown,
+        leaders,
+        crashes,
+        faults,
+        marks,
+        uncheckedRejections,
+        outcomes,
+        warnings,
+        new TreeMap<>());
   }
 
   /** A report without outcomes and warnings. */
@@ -222,11 +263,11 @@ public record SimulationReport(
         reached,
         uncheckedRejections + result.uncheckedRejections(),
         outcomes,
-        warnings);
+        warnings,
+        onTimeCalls);
   }
 
-  SimulationReport with(
-      SortedMap<String, SortedMap<String, Long>> newOutcomes, List<String> newWarnings) {
+  SimulationReport with(OutcomeCounts counts, List<String> newWarnings) {
     return new SimulationReport(
         seeds,
         vacuous,
@@ -241,8 +282,9 @@ public record SimulationReport(
         faults,
         marks,
         uncheckedRejections,
-        newOutcomes,
-        newWarnings);
+        counts.byType(),
+        newWarnings,
+        counts.onTimeCalls());
   }
 
   /** A few lines on what was tested, and what was not. The accessors have the details. */

@@ -10,6 +10,7 @@ import dev.balsa.raft.simulator.cluster.Rollout;
 import dev.balsa.raft.simulator.derive.DerivedGenerator;
 import dev.balsa.raft.simulator.derive.Replacements;
 import dev.balsa.raft.simulator.lint.CallScan;
+import dev.balsa.raft.simulator.lint.SinceScan;
 import dev.balsa.raft.simulator.lint.Warning;
 import dev.balsa.raft.simulator.lint.Warnings;
 import dev.balsa.raft.simulator.search.Counterexample;
@@ -19,6 +20,7 @@ import dev.balsa.raft.simulator.search.MachineSpec;
 import dev.balsa.raft.simulator.search.OldRelease;
 import dev.balsa.raft.simulator.search.OutcomeCounts;
 import dev.balsa.raft.simulator.search.QueryDraw;
+import dev.balsa.raft.simulator.search.SchemaEdits;
 import dev.balsa.raft.simulator.search.Search;
 import dev.balsa.raft.simulator.search.Workflows;
 import dev.balsa.raft.simulator.service.Reference;
@@ -125,8 +127,13 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
   /** The generators of commands and queries that are derived from a codec. */
   private final List<DerivedGenerator<?>> derived = new ArrayList<>();
 
+  private final List<Codec<?>> derivedCodecs = new ArrayList<>();
+
   /** The lowest application version that a command of the generator needs. */
   private final int lowestVersion;
+
+  /** Below this version, the machine or the old release has deleted its code. */
+  private int runnableVersion;
 
   private @Nullable OldRelease<?, ?> oldRelease;
   private Rollout.@Nullable Code<Applied<R>> older;
@@ -158,12 +165,14 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
             .clients(8);
     this.current = new Rollout.Code<>(machines, versionOf(machines));
     this.lowestVersion = written == null ? derived.get(0).lowestVersion() : sampleLowestVersion();
+    this.runnableVersion = runnableVersionOf(machines);
     requireCommandsFor(current.version(), "machine");
   }
 
   private <T> DerivedGenerator<T> derive(Codec<T> from, String remedy) {
     DerivedGenerator<T> values = new DerivedGenerator<>(from, replacements, remedy);
     derived.add(values);
+    derivedCodecs.add(from);
     return values;
   }
 
@@ -182,6 +191,13 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
     int version = one.machineControl().orElseThrow().supportedVersion();
     Reference.close(one);
     Reference.close(other);
+    return version;
+  }
+
+  private static int runnableVersionOf(Supplier<? extends TypedMachine<?, ?>> machines) {
+    TypedMachine<?, ?> machine = machines.get();
+    int version = machine.machineControl().orElseThrow().oldestRunnableVersion();
+    Reference.close(machine);
     return version;
   }
 
@@ -243,7 +259,8 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
   /**
    * As {@link #query(Query)}, for generated queries: {@code query(Orders::answer, chance -> new
    * Get(anyId(chance)))}. An answer must have the type that its query declares with {@link
-   * dev.balsa.raft.service.Returns}.
+   * dev.balsa.raft.service.Returns}. A query with a {@link dev.balsa.raft.service.Since} may throw
+   * below that version.
    *
    * @param requests draws a query, and may use {@linkplain Chance#earlierResult earlier results}
    */
@@ -338,6 +355,8 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
    *   <li>A command changes the state, and is then rejected.
    *   <li>A query changes the saved state, or a later command changes a result.
    *   <li>A type of command is always rejected, or no command changes the state.
+   *   <li>A migration rebuilds a table, and loses a column's values or an index.
+   *   <li>A record's {@code @Since} is above the machine's supported version.
    *   <li>All seeds pass, but the search on the machine alone fails. That is always a failure with
    *       an {@link #invariant} or derived values, or if the machine throws and the generator has
    *       no state of its own.
@@ -372,7 +391,8 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
    * that the new machine builds from the same commands.
    *
    * @throws IllegalArgumentException if the old machine supports a higher version than the new one,
-   *     or none of the generator's commands, or only the old one has a database
+   *     or a lower one than its {@code runsFrom}, or none of the generator's commands, or only the
+   *     old one has a database
    */
   @SuppressWarnings("unchecked") // the old results are only encoded and printed
   public TypedSimulation<C, R, M> upgradeFrom(Supplier<? extends TypedMachine<?, ?>> oldMachines) {
@@ -382,6 +402,11 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
           "the old machine supports version %s, but the new one only %s; pass the newer code to Simulation.of"
               .formatted(version, current.version()));
     }
+    if (version < runnableVersion) {
+      throw new IllegalArgumentException(
+          "the old machine supports only version %s, but the new one has runsFrom(%s); pass the deployed release to upgradeFrom, or keep its copy with runUntil"
+              .formatted(version, runnableVersion));
+    }
     boolean wasOnHeap = isOnHeap(oldMachines);
     boolean staysOnHeap = isOnHeap(machines);
     if (!wasOnHeap && staysOnHeap) {
@@ -389,6 +414,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
           "only the old machine has a database, and a machine on the heap cannot read its state; simulate each by itself");
     }
     requireCommandsFor(version, "old machine");
+    runnableVersion = Math.max(runnableVersion, runnableVersionOf(oldMachines));
     oldRelease = new OldRelease<>(oldMachines, version, null);
     isMove = wasOnHeap && !staysOnHeap;
     older = new Rollout.Code<>(() -> (TypedMachine<?, R>) oldMachines.get(), version);
@@ -420,7 +446,8 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
    * <p>A migration that the drawn rows refuse fails the test, unless you {@link #allow} it, as with
    * {@code "the migration to version 2 is refused"}.
    *
-   * @throws IllegalArgumentException unless it is from 1 to the machine's supported version
+   * @throws IllegalArgumentException unless it is from 1 to the machine's supported version, or if
+   *     it is below the version that the machine or its oldest copy passes to {@code runsFrom}
    */
   public TypedSimulation<C, R, M> fromVersion(int version) {
     if (version < 1 || version > current.version()) {
@@ -428,8 +455,17 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
           "the version must be from 1 to supportedVersion()=%s, but is %s; pass the oldest that is deployed"
               .formatted(current.version(), version));
     }
+    requireCodeFor(version);
     oldestVersion = version;
     return this;
+  }
+
+  private void requireCodeFor(int version) {
+    if (version < runnableVersion) {
+      throw new IllegalArgumentException(
+          "fromVersion(%s) is below runsFrom(%s), where no code can run a command; pass %2$s, or keep the copy of the earlier release with runUntil"
+              .formatted(version, runnableVersion));
+    }
   }
 
   /** How many members there are at the start; 1 to 9, by default 3. */
@@ -521,6 +557,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
 
   private SimulationReport scanAndCheck(Function<OutcomeCounts, SimulationReport> runs) {
     prepareGenerators();
+    requireUneditedSchema();
     scanClassFiles();
     maybeFailOnWarnings();
     OutcomeCounts outcomes = new OutcomeCounts();
@@ -531,7 +568,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
     } finally {
       warnings.print();
     }
-    return report.with(outcomes.byType(), warnings.drain());
+    return report.with(outcomes, warnings.drain());
   }
 
   private void prepareGenerators() {
@@ -539,6 +576,9 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
       throw new IllegalArgumentException(
           "fromVersion(%s) is above version %s of the old machine; pass the deployed release to upgradeFrom"
               .formatted(oldestVersion, older.version()));
+    }
+    if (oldestVersion > 0) {
+      requireCodeFor(oldestVersion); // upgradeFrom may have come after fromVersion
     }
     derived.forEach(DerivedGenerator::prepare);
     if (oldestVersion > 0 && oldestVersion < current.version()) {
@@ -582,7 +622,18 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
   private void scanClassFiles() {
     M machine = machines.get();
     CallScan.scan(machine, warnings);
+    SinceScan.scan(machine.machineControl().orElseThrow(), derivedCodecs, warnings);
     Reference.close(machine);
+  }
+
+  private void requireUneditedSchema() {
+    String edit =
+        oldRelease == null
+            ? null
+            : SchemaEdits.between(oldRelease.machines().get(), machines.get());
+    if (edit != null) {
+      throw SimulationFailure.ofSchemaEdit(settings.firstSeed(), edit);
+    }
   }
 
   private void maybeFailOnWarnings() {
@@ -603,6 +654,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
       report = checkSeeds(outcomes);
       finding = runSearch(search, /* failsIfThrown= */ false);
     }
+    outcomes.addOnTimeCalls(searched);
     if (finding == null) {
       outcomes.warnOfRejectedTypes(searched, warnings, derivesCommands);
     } else {
@@ -684,7 +736,13 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
 
   private FailedSeed.Run run(Simulation<Applied<R>> simulation, long seed, OutcomeCounts outcomes) {
     Rollout<Applied<R>> rollout =
-        new Rollout<>(older, current, isMove, lowestVersion, firstVersion(seed), warnings);
+        new Rollout<>(
+            older,
+            current,
+            isMove,
+            Math.max(lowestVersion, runnableVersion),
+            firstVersion(seed),
+            warnings);
     try (var conversation =
         new ReferenceConversation<>(spec(), learn(), codec, generator, rollout, outcomes, seed)) {
       SeedResult result =

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * <p><b>Threads.</b> The one that applies commands changes it; any may read it.
  */
 @NullMarked
-final class RecordedSettings implements MachineControl.Settings {
+final class RecordedSettings implements MachineControl.Settings, Shapes.Source {
   private static final Logger LOG = LoggerFactory.getLogger(RecordedSettings.class);
   private static final byte[] ROW = {SessionRows.SETTINGS};
   private static final byte[] LEVEL_ROW = {SessionRows.LEVEL};
@@ -70,6 +70,11 @@ final class RecordedSettings implements MachineControl.Settings {
 
   Shapes shapes() {
     return bindingShapes;
+  }
+
+  @Override
+  public Shapes ownShapes() {
+    return ownShapes;
   }
 
   boolean statesCommands() {

@@ -4,6 +4,7 @@ package dev.balsa.raft.simulator.lint;
 import dev.balsa.raft.simulator.lint.ClassFile.Call;
 import dev.balsa.raft.simulator.lint.ClassFile.Method;
 import dev.balsa.raft.simulator.lint.ClassFile.Target;
+import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.invoke.MethodType;
@@ -80,8 +81,21 @@ public final class CallScan {
     this.warnings = warnings;
   }
 
-  /** Adds a warning for each call, and for code that cannot be read. Never throws. */
+  /**
+   * Adds a warning for each call in the machine and its copies of earlier releases, and for code
+   * that cannot be read.
+   */
   public static void scan(Object machine, Warnings warnings) {
+    scanRelease(machine, warnings);
+    if (machine instanceof StateMachine<?> owner) {
+      owner.machineControl().stream()
+          .flatMap(control -> control.earlierReleases().stream())
+          .forEach(copy -> scanRelease(copy, warnings));
+    }
+  }
+
+  /** Never throws. */
+  private static void scanRelease(Object machine, Warnings warnings) {
     CallScan scan = new CallScan(machine.getClass(), warnings, /* seeksConfiguration= */ false);
     try {
       scan.run(machine);

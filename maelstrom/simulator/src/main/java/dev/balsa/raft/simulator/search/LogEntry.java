@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.search;
 
+import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.spi.MachineControl;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.NullMarked;
@@ -27,6 +28,13 @@ public record LogEntry(long index, byte[] bytes, @Nullable Draw<?> draw) {
 
   public static byte[] plain(byte[] command) {
     return ByteBuffer.allocate(Short.BYTES + command.length).putShort(PLAIN).put(command).array();
+  }
+
+  /** Whether the group refuses this command, because the copy that runs now cannot decode it. */
+  public static boolean isRefusedForCopy(MachineControl control, byte[] command) {
+    return control.earlierReleases().stream()
+        .map(copy -> ((TypedMachine<?, ?>) copy).machineControl().orElseThrow())
+        .anyMatch(copy -> control.version() <= copy.supportedVersion() && !copy.canDecode(command));
   }
 
   boolean isPlain() {

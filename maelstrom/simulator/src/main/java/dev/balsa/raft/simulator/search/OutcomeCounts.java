@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** How often each type of command has succeeded, and been rejected with each code. */
+/** How often each type of command has succeeded or been rejected, and {@code onTime} has run. */
 @NullMarked
 public final class OutcomeCounts {
   private static final String SUCCEEDED = "succeeded";
@@ -28,6 +28,25 @@ public final class OutcomeCounts {
 
   /** Classes and enum constants, each with the name under which it is counted. */
   private final Map<Object, String> names = new LinkedHashMap<>();
+
+  private final SortedMap<Integer, Long> onTimeCalls = new TreeMap<>();
+
+  /** Counts an entry of a machine with time. A version with commands is listed even with 0. */
+  public void addTimedEntry(int version, LogEntry.Kind kind, boolean wasDeadlineDue) {
+    if (kind == LogEntry.Kind.COMMAND || (kind == LogEntry.Kind.TIME && wasDeadlineDue)) {
+      onTimeCalls.merge(version, wasDeadlineDue ? 1L : 0L, Long::sum);
+    }
+  }
+
+  /** Adds the calls of {@code onTime} in other runs. */
+  public void addOnTimeCalls(OutcomeCounts others) {
+    others.onTimeCalls.forEach((version, calls) -> onTimeCalls.merge(version, calls, Long::sum));
+  }
+
+  /** By application version. */
+  public SortedMap<Integer, Long> onTimeCalls() {
+    return onTimeCalls;
+  }
 
   /** {@code code} is null for a command that has returned a result. */
   public void add(Object command, @Nullable String code) {

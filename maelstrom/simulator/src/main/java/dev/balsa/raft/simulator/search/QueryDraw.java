@@ -3,10 +3,13 @@ package dev.balsa.raft.simulator.search;
 
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.RejectedException;
+import dev.balsa.raft.service.Since;
+import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.service.ResultTypes;
 import dev.balsa.raft.simulator.service.Values;
 import dev.balsa.raft.simulator.time.Payloads;
+import dev.balsa.raft.spi.MachineControl;
 import java.util.Arrays;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +40,9 @@ public record QueryDraw<M>(
         throw RejectedException.of(
             "invalid-parameter", "the database cannot hold a value of the query");
       }
+      if (!(e instanceof RejectedException) && isBeforeItsRaise(machine)) {
+        throw RejectedException.of("version", "the query needs a higher application version");
+      }
       throw e;
     }
     String mismatch = request == null ? null : ResultTypes.mismatch(request.getClass(), answer);
@@ -44,6 +50,27 @@ public record QueryDraw<M>(
       throw new IllegalStateException(mismatch);
     }
     return answer;
+  }
+
+  /** Whether a raise that is still to come brings the version that the query's records name. */
+  private boolean isBeforeItsRaise(M machine) {
+    if (request == null || !(machine instanceof TypedMachine<?, ?> typed)) {
+      return false;
+    }
+    MachineControl control = typed.machineControl().orElseThrow();
+    int needed = requiredVersion(request);
+    return control.version() < needed && needed <= control.supportedVersion();
+  }
+
+  @SuppressWarnings("unchecked") // either codec is one for the request
+  private int requiredVersion(Object query) {
+    try {
+      return ((Codec<Object>) (codec == null ? Codec.of(query.getClass()) : codec))
+          .requiredVersion(query);
+    } catch (IllegalArgumentException notDerivable) {
+      Since mark = query.getClass().getAnnotation(Since.class);
+      return mark == null ? 1 : mark.value();
+    }
   }
 
   /** For a failure's message. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.search;
 
+import static java.util.stream.Collectors.joining;
+
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.Timed;
 import dev.balsa.raft.service.TypedMachine;
@@ -9,6 +11,7 @@ import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.lint.Warning;
 import dev.balsa.raft.simulator.lint.Warnings;
 import dev.balsa.raft.simulator.search.LogEntry.Kind;
+import dev.balsa.raft.simulator.service.ColumnNames;
 import dev.balsa.raft.simulator.service.Outcome;
 import dev.balsa.raft.simulator.service.ReadCheck;
 import dev.balsa.raft.simulator.service.Reference;
@@ -19,6 +22,7 @@ import dev.balsa.raft.simulator.service.SharingCheck;
 import dev.balsa.raft.simulator.service.StateView;
 import dev.balsa.raft.simulator.service.Twin;
 import dev.balsa.raft.simulator.service.Values;
+import dev.balsa.raft.simulator.service.VersionAdvice;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.spi.MachineControl;
 import java.util.ArrayList;
@@ -33,6 +37,8 @@ import org.jspecify.annotations.Nullable;
 /** Applies entries to a new machine, without a host or faults, until one fails a check. */
 @NullMarked
 final class Replay<R, M extends TypedMachine<?, R>> implements AutoCloseable {
+  private static final String OLD_ANSWER = "old answer";
+
   /**
    * Why an entry has failed.
    *
@@ -41,6 +47,10 @@ final class Replay<R, M extends TypedMachine<?, R>> implements AutoCloseable {
   record Failure(Property property, String key, String detail) {
     boolean needsTwin() {
       return property == Property.REFERENCE || key.equals(Twin.SPLIT_WARNING);
+    }
+
+    boolean isInRead() {
+      return property == Property.INVARIANT || key.equals(OLD_ANSWER);
     }
 
     boolean isWarning() {
@@ -112,7 +122,7 @@ final class Replay<R, M extends TypedMachine<?, R>> implements AutoCloseable {
     if (old != null) {
       onDifference("old result", old.apply(entry, outcome));
       if (reference.hasRunUserCode()) {
-        lastQueries.forEach(query -> onDifference("old answer", old.ask(query)));
+        lastQueries.forEach(query -> onDifference(OLD_ANSWER, old.ask(query)));
       }
     }
   }
@@ -121,6 +131,12 @@ final class Replay<R, M extends TypedMachine<?, R>> implements AutoCloseable {
     if (detail != null) {
       fail(Property.REFERENCE, key, detail);
     }
+  }
+
+  /** A group refuses a command for as long as any code that may run it cannot decode it. */
+  boolean admits(byte[] command) {
+    return (upgrade == null || upgrade.allows(command))
+        && !LogEntry.isRefusedForCopy(control, command);
   }
 
   boolean isOnHeap() {
@@ -276,8 +292,7 @@ final class Replay<R, M extends TypedMachine<?, R>> implements AutoCloseable {
     boolean mayLackGuard = !steps.isEmpty() && steps.get(steps.size() - 1).kind() != Kind.OTHER;
     return !mayLackGuard || spec.oldestVersion() == 0 || version >= control.supportedVersion()
         ? ""
-        : "\nThe group was still at version %s, as it is from a deploy until the raise, so new code must ask version() first.\nIf all your clusters are above version %1$s, and no log or backup is older, raise the number that you pass to fromVersion instead."
-            .formatted(version);
+        : "\n" + VersionAdvice.ofFailure(machine, failure != null && failure.isInRead());
   }
 
   private void checkRules() {
@@ -339,6 +354,12 @@ final class Replay<R, M extends TypedMachine<?, R>> implements AutoCloseable {
     } catch (RuntimeException e) {
       return Optional.empty();
     }
+  }
+
+  /** As {@link #describeState}, with the names of a table's columns. */
+  Optional<String> showState() {
+    return describeState()
+        .map(text -> text.lines().map(ColumnNames.of(machine)::label).collect(joining("\n")));
   }
 
   @Override

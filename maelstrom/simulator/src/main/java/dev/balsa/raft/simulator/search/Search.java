@@ -4,6 +4,7 @@ package dev.balsa.raft.simulator.search;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.simulator.lint.SinceScan;
 import dev.balsa.raft.simulator.lint.Warning;
 import dev.balsa.raft.simulator.service.Outcome;
 import dev.balsa.raft.simulator.service.Twin;
@@ -40,6 +41,9 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
   /** With an older version or release, so many runs still begin as a new cluster does. */
   private static final int NEW_CLUSTER_ONE_IN = 4;
 
+  /** How many deadlines fire in a row at the end of a run that stays below the raise. */
+  private static final int LAST_DEADLINES = 10;
+
   static final long START_MILLIS = Instant.parse("2030-01-01T00:00:00Z").toEpochMilli();
   private static final long MAX_WAIT_MILLIS = Duration.ofDays(2).toMillis();
 
@@ -53,7 +57,12 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
   private final Affinities affinities = new Affinities();
   private final OutcomeCounts outcomes;
   private final Workflows workflows = new Workflows();
+  private final RebuildCheck rebuilds = new RebuildCheck();
   private boolean isStateConstant = true;
+
+  /** Whether the machine has time, and the test names an older version or release. */
+  private boolean hasEarlyDeadlines;
+
   private int repeats;
 
   public Search(
@@ -103,6 +112,21 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
         return new Shrinker<>(spec, replay).shrink();
       }
     }
+    // Half as many again: few deadlines fire in the steps that the runs above have before the
+    // raise.
+    for (int run = 0;
+        hasEarlyDeadlines && run < Math.min(runs, MAX_RUNS_WITH_DATABASE) / 2;
+        run++) {
+      Replay<R, M> replay = new Replay<>(spec, /* wantsTwin= */ false, /* checksReads= */ false);
+      try (replay) {
+        playDeadlines(replay, SeededRandom.ofSeed(seed).fork("deadlines", run), run);
+        replay.finish();
+      }
+      if (replay.failure != null) {
+        return new Shrinker<>(spec, replay).shrink();
+      }
+    }
+    rebuilds.report(spec.warnings());
     if (isStateConstant) {
       spec.warnings()
           .add(
@@ -145,6 +169,7 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
         spec.older() != null
             || (spec.oldestVersion() > 0
                 && spec.oldestVersion() < replay.control.supportedVersion());
+    hasEarlyDeadlines = hasPast && replay.control.usesTime();
     boolean isNewCluster = spec.oldestVersion() > 0 && (run + 1) % NEW_CLUSTER_ONE_IN == 0;
     start(replay, hasPast && !isNewCluster, chance);
     // Each run has its own pace: with frequent long waits, no state would build up.
@@ -161,6 +186,43 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
       } else {
         send(replay, new Draw<>(generator, codec, chance, replay.earlier));
       }
+    }
+    countOnTimeCalls(replay);
+  }
+
+  /** Stays at an older version, as between a deploy and its raise, and lets deadlines fire. */
+  private void playDeadlines(Replay<R, M> replay, SeededRandom chance, int run) {
+    replay.earlier.begin(chance.fork("pools").nextLong(), affinities);
+    if (isDerived && run % 3 != 2) {
+      replay.earlier.guideBy(workflows.new Guide(/* learns= */ false));
+    }
+    start(replay, /* hasPast= */ true, chance);
+    // A quick timeout tests the early stages of a workflow, and a slow one lets it get further.
+    long fireOneIn = chance.logUniform(1, 8);
+    for (int step = 0; step < STEPS && replay.failure == null; step++) {
+      long deadline = replay.control.deadlineMillis();
+      send(replay, new Draw<>(generator, codec, chance, replay.earlier));
+      if (replay.control.deadlineMillis() < deadline && chance.oneIn(fireOneIn)) {
+        fireNextDeadline(replay);
+      }
+    }
+    for (int i = 0; i < LAST_DEADLINES; i++) {
+      fireNextDeadline(replay);
+    }
+    countOnTimeCalls(replay);
+  }
+
+  private void fireNextDeadline(Replay<R, M> replay) {
+    long untilDeadline = replay.control.deadlineMillis() - replay.control.nowMillis();
+    if (untilDeadline <= MAX_DEADLINE_MILLIS) {
+      advance(replay, Math.max(0, untilDeadline));
+    }
+  }
+
+  private void countOnTimeCalls(Replay<R, M> replay) {
+    if (replay.control.usesTime()) {
+      replay.steps.forEach(
+          step -> outcomes.addTimedEntry(step.version(), step.kind(), step.hasFiredDeadline()));
     }
   }
 
@@ -183,7 +245,10 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
     if (control.usesTime()) {
       replay.append(control.exactTimeEntry(0, START_MILLIS));
     }
-    if (version > 1) {
+    // With a deployed version or release, this raise is history, which the user cannot correct.
+    if (spec.oldestVersion() == 0 && older == null) {
+      raise(replay, version);
+    } else if (version > 1) {
       replay.append(founder.versionEntry(version));
     }
   }
@@ -209,8 +274,9 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
   }
 
   private void raise(Replay<R, M> replay, int version) {
-    if (replay.control.version() < version) {
-      replay.append(replay.control.versionEntry(version));
+    if (replay.control.version() < version && replay.failure == null) {
+      rebuilds.watch(
+          replay.machine, version, () -> replay.append(replay.control.versionEntry(version)));
     }
   }
 
@@ -235,8 +301,13 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
 
   private void send(Replay<R, M> replay, Draw<C> draw) {
     C command = draw.command();
-    if (codec.requiredVersion(command) > replay.control.version()
-        || (replay.upgrade != null && !replay.upgrade.allows(codec.encode(command)))) {
+    int needed = codec.requiredVersion(command);
+    int supported = replay.control.supportedVersion();
+    // The scan covers derived commands. A written generator may leave out a later release's.
+    if (needed > supported && !isDerived) {
+      spec.warnings().add(SinceScan.warning(command.getClass().getSimpleName(), needed, supported));
+    }
+    if (needed > replay.control.version() || !replay.admits(codec.encode(command))) {
       replay.earlier.onRefused(draw);
       return; // a client would refuse it
     }

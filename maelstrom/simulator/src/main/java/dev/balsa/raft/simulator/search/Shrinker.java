@@ -125,9 +125,9 @@ public final class Shrinker<R, M extends TypedMachine<?, R>> {
     List<Step> steps = shortest.steps;
     try (Replay<R, M> replay = newReplay()) {
       steps.subList(0, steps.size() - 1).forEach(step -> replay.repeat(step.entry()));
-      Optional<String> before = replay.describeState();
+      Optional<String> before = replay.showState();
       replay.repeat(steps.get(steps.size() - 1).entry());
-      Optional<String> after = replay.describeState();
+      Optional<String> after = replay.showState();
       replay.finish();
       // A machine that is not deterministic may not fail again at that step.
       boolean isRepeated = failsAlike(replay) && replay.steps.size() == steps.size();

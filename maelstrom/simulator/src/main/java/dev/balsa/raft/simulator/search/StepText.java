@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 public final class StepText {
   private static final int SHOWN_STATE_LINES = 12;
 
+  /** A table's row needs space for its column names too. */
+  private static final int MAX_ROW_CHARACTERS = 2 * Payloads.MAX_CHARACTERS;
+
   private StepText() {}
 
   /** Such as {@code 1m30.5s}. */
@@ -97,7 +100,11 @@ public final class StepText {
     return lines.isEmpty()
         ? " empty"
         : lines.stream()
-            .map(line -> "\n  " + Payloads.describe(line))
+            .map(line -> "\n  " + Payloads.line(line, maxCharacters(line)))
             .collect(Collectors.joining());
+  }
+
+  private static int maxCharacters(String line) {
+    return line.matches("[^|]+\\|[^|=]+=.*") ? MAX_ROW_CHARACTERS : Payloads.MAX_CHARACTERS;
   }
 }

@@ -11,6 +11,7 @@ import dev.balsa.raft.simulator.service.ReferenceCheck;
 import dev.balsa.raft.simulator.service.StateView;
 import dev.balsa.raft.simulator.service.Twin;
 import dev.balsa.raft.simulator.service.Values;
+import dev.balsa.raft.simulator.service.VersionAdvice;
 import dev.balsa.raft.simulator.time.Payloads;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineControl;
@@ -169,7 +170,7 @@ final class UpgradeCheck<R, M extends TypedMachine<?, R>> implements AutoCloseab
     boolean hasEqualVersions =
         release.version() > 1
             && release.version() == current.machineControl().orElseThrow().supportedVersion();
-    return ReferenceCheck.ASK_VERSION
+    return VersionAdvice.ofDifference(current)
         + (hasEqualVersions
             ? "\n  both releases support version "
                 + release.version()

@@ -35,10 +35,18 @@ final class InstanceFields {
       return "";
     }
     List<String> names =
-        Stream.<Class<?>>iterate(machine.getClass(), InstanceFields::isOfUser, Class::getSuperclass)
+        Stream.concat(
+                Stream.of(machine),
+                machine.machineControl().stream()
+                    .flatMap(control -> control.earlierReleases().stream()))
+            .flatMap(
+                code ->
+                    Stream.<Class<?>>iterate(
+                        code.getClass(), InstanceFields::isOfUser, Class::getSuperclass))
             .flatMap(type -> Arrays.stream(type.getDeclaredFields()))
             .filter(InstanceFields::mayHoldState)
             .map(field -> field.getDeclaringClass().getSimpleName() + "." + field.getName())
+            .distinct()
             .sorted()
             .toList();
     return names.isEmpty()

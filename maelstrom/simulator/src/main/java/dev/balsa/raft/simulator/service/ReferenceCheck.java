@@ -33,9 +33,6 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
   static final String NOT_DETERMINISTIC =
       "apply must depend on the state and the command alone: look for a local clock, random numbers, static fields and the order of a hash table";
 
-  public static final String ASK_VERSION =
-      "until the version is raised, the new code must behave as the old; ask version() first";
-
   public static final String IMPORT_ADVICE =
       "the import must store all of the old state as apply would, and both machines must change their state alike";
 
@@ -252,14 +249,15 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
     byte[] old = describe(upgraded);
     byte[] replayed = describe(reference.machine());
     if (!Arrays.equals(old, replayed)) {
+      ColumnNames names = ColumnNames.of(machine());
       verdict.violated(
           Property.REFERENCE,
           "the old and the new code have built different states up to index %s%s%s\n  %s"
               .formatted(
                   index,
-                  StateComparison.linesOnlyIn("after the upgrade", old, replayed),
-                  StateComparison.linesOnlyIn("on the new code alone", replayed, old),
-                  ASK_VERSION));
+                  StateComparison.linesOnlyIn("after the upgrade", old, replayed, names),
+                  StateComparison.linesOnlyIn("on the new code alone", replayed, old, names),
+                  VersionAdvice.ofDifference(machine())));
     }
   }
 
@@ -295,14 +293,12 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
    * code has built may differ only later, when all members run the new code.
    */
   public String upgradeAdvice() {
-    return olderMachines == null
-        ? ""
-        : "\n  or the new code changes the state differently from the old before the raise; ask version() first";
+    return olderMachines == null ? "" : "\n  " + VersionAdvice.ofEarlierDifference(machine());
   }
 
   private String advice(ObservedStateMachine<?> member, boolean isOlder) {
     if (isOlder) {
-      return ASK_VERSION;
+      return VersionAdvice.ofDifference(machine());
     }
     String lostState =
         member.hasRestored()

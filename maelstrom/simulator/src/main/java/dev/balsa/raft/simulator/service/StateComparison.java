@@ -99,7 +99,7 @@ public final class StateComparison {
             first.origin,
             other,
             state.origin,
-            difference(one, first, other, state),
+            difference(one, first, other, state, ColumnNames.of(machine.delegate())),
             suspect.isEmpty()
                 ? "\n  "
                     + InstanceFields.advice(machine.delegate())
@@ -151,7 +151,8 @@ public final class StateComparison {
     }
   }
 
-  private static String difference(String oneName, State one, String otherName, State other) {
+  private static String difference(
+      String oneName, State one, String otherName, State other, ColumnNames names) {
     byte[] left = one.content;
     byte[] right = other.content;
     int at = left == null || right == null ? -1 : Arrays.mismatch(left, right);
@@ -160,7 +161,9 @@ public final class StateComparison {
           + " in up to 1 MiB";
     }
     String lines =
-        one.isText ? linesOnlyIn(oneName, left, right) + linesOnlyIn(otherName, right, left) : "";
+        one.isText
+            ? linesOnlyIn(oneName, left, right, names) + linesOnlyIn(otherName, right, left, names)
+            : "";
     if (!lines.isEmpty()) {
       return "  the descriptions differ:" + lines;
     }
@@ -185,9 +188,9 @@ public final class StateComparison {
     return Payloads.describe(Arrays.copyOfRange(bytes, from, Math.min(bytes.length, from + 48)));
   }
 
-  static String linesOnlyIn(String member, byte[] own, byte[] other) {
-    List<String> only = without(own, other);
-    List<String> rivals = without(other, own);
+  static String linesOnlyIn(String member, byte[] own, byte[] other, ColumnNames names) {
+    List<String> only = without(own, other).stream().map(names::label).toList();
+    List<String> rivals = without(other, own).stream().map(names::label).toList();
     // Session rows hold encoded results, and so only repeat a difference in the user's rows.
     if (!Stream.concat(only.stream(), rivals.stream()).allMatch(StateView::isSessionRow)) {
       only = only.stream().filter(line -> !StateView.isSessionRow(line)).toList();

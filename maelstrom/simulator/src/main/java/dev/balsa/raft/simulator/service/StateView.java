@@ -81,8 +81,8 @@ public final class StateView {
     byte[] own = String.valueOf(describe(one)).getBytes(StandardCharsets.UTF_8);
     byte[] rival = String.valueOf(describe(other)).getBytes(StandardCharsets.UTF_8);
     String lines =
-        StateComparison.linesOnlyIn(place, own, rival)
-            + StateComparison.linesOnlyIn(otherPlace, rival, own);
+        StateComparison.linesOnlyIn(place, own, rival, ColumnNames.of(one))
+            + StateComparison.linesOnlyIn(otherPlace, rival, own, ColumnNames.of(other));
     return lines.isEmpty() && !Arrays.equals(canonicalBytes(one), canonicalBytes(other))
         ? "\n    canonicalState() differs, as it does if SQLite assigns hidden rowids"
         : lines;

@@ -47,14 +47,19 @@ public final class Payloads {
   }
 
   private static String line(String text) {
-    String bounded = text.length() <= MAX_CHARACTERS ? text : shorten(text);
+    return line(text, MAX_CHARACTERS);
+  }
+
+  /** One line, cut off after so many characters. */
+  public static String line(String text, int maxCharacters) {
+    String bounded = text.length() <= maxCharacters ? text : shorten(text, maxCharacters);
     return bounded.replace("\n", "\\n").replace('\r', '?').replace('\033', '?');
   }
 
   /** Counts repeated characters first, so that one long string does not hide later components. */
-  private static String shorten(String text) {
+  private static String shorten(String text, int maxCharacters) {
     String counted = REPEATED.matcher(text).replaceAll(Payloads::count);
-    int end = Math.min(counted.length(), MAX_CHARACTERS);
+    int end = Math.min(counted.length(), maxCharacters);
     if (Character.isHighSurrogate(counted.charAt(end - 1))) {
       end--;
     }

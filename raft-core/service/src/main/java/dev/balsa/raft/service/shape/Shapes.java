@@ -25,6 +25,12 @@ public record Shapes(
   /** Larger shapes are not recorded, because they travel in one message. */
   public static final int MAX_BYTES = 256 << 10;
 
+  /** Lets the simulator read the shapes of a machine, from its settings. */
+  public interface Source {
+    /** Those of this member's code, with the parts of all versions. */
+    Shapes ownShapes();
+  }
+
   /** All that a binary knows, of any version. */
   public static Shapes of(Shape commands, Shape results, Shape state) {
     return new Shapes(0, false, commands, results, state).at(Integer.MAX_VALUE);
