@@ -155,6 +155,13 @@ final class ConnectionBackend implements Backend {
     return statements.get().currentIndex();
   }
 
+  @Override
+  public void requireStack() {
+    if (isInCall()) {
+      statements.get().requireStack();
+    }
+  }
+
   private void maybeWarnOfZone() {
     if (!hasCheckedZone && !isUtc()) {
       LOG.warn(
@@ -220,6 +227,7 @@ final class ConnectionBackend implements Backend {
   public Result execute(
       String text, @Nullable Object[] parameters, @Nullable Object keys, int maxRows)
       throws SQLException {
+    requireStack();
     try {
       statements.get().requireUsable(); // the first rejection is the command's result
       String refusal = hasTransactions() ? LibraryRefusals.ofStatement(text) : null;

@@ -134,7 +134,7 @@ final class Sql implements AutoCloseable {
     try {
       bind(statement, text, values);
       result = execution.run(statement);
-    } catch (SQLException | RuntimeException e) {
+    } catch (SQLException | RuntimeException | StackOverflowError e) {
       try {
         statement.close();
       } catch (SQLException again) {

@@ -61,6 +61,7 @@ public final class SqlReader {
   }
 
   private Source sourceFor(String statement) {
+    StackReserve.require();
     // The source may be the machine's own connection, which commands use afterwards.
     if (source == null || !Thread.currentThread().equals(thread)) {
       throw new IllegalStateException("use a SqlReader only inside its report, on that thread");

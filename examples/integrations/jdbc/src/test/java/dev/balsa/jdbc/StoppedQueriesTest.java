@@ -86,7 +86,7 @@ class StoppedQueriesTest {
         });
   }
 
-  private static List<String> throughJdbc(Replica replica, String select) {
+  static List<String> throughJdbc(Replica replica, String select) {
     try (var statement = replica.replicatedConnection().createStatement();
         var row = statement.executeQuery(select)) {
       List<String> values = new ArrayList<>();

@@ -30,6 +30,9 @@ public interface Backend {
    */
   long requireCall() throws SQLException;
 
+  /** Fails a read whose stack is nearly full, before it can initialize a class. */
+  void requireStack();
+
   /**
    * Whether Balsa is calling the machine on this thread, and that call may use transactions. One
    * that applies a log entry needs feature level 6.

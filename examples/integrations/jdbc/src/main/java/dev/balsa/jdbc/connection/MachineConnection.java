@@ -65,6 +65,9 @@ public final class MachineConnection {
   }
 
   private @Nullable Object onConnection(Method method, Object[] arguments) throws SQLException {
+    if (method.getName().endsWith("Statement")) {
+      backend.requireStack();
+    }
     String schema = backend.isH2() ? "PUBLIC" : null;
     return switch (method.getName()) {
       case "createStatement" ->
