@@ -64,8 +64,7 @@ record Schema(SqlDatabase database, List<String> steps, List<String> migrated) {
       // An edited step would run only on new members, which would then differ from the others.
       if (!withoutSpace(stored.steps.get(i)).equals(withoutSpace(steps.get(i)))) {
         throw new SQLException(
-            "schema step %s is \"%s\", but the database has run \"%s\"; restore that step, and make the change in a migration"
-                .formatted(i + 1, steps.get(i), stored.steps.get(i)));
+            describeEdit(i, steps.get(i), "the database has run", stored.steps.get(i)));
       }
     }
     // A new member would run it before the migrations, and this one after them.
@@ -83,10 +82,27 @@ record Schema(SqlDatabase database, List<String> steps, List<String> migrated) {
       String old = i < copy.steps.size() ? copy.steps.get(i) : "";
       if (!withoutSpace(own).equals(withoutSpace(old))) {
         throw new IllegalArgumentException(
-            "schema step %s is \"%s\", but in the copy %s it is \"%s\"; restore that step, and make the change in a migration"
-                .formatted(i + 1, own, machine.getName(), old));
+            describeEdit(i, own, "in the copy " + machine.getName() + " it is", old));
       }
     }
+  }
+
+  /** A step can be a whole file, so this quotes only its first statement that differs. */
+  private String describeEdit(int step, String own, String source, String old) {
+    List<SqlText> now = database.parse(own).statements();
+    List<SqlText> before = database.parse(old).statements();
+    String advice = "restore that step, and make the change in a migration";
+    int count = Math.max(now.size(), before.size());
+    for (int i = 0; count > 1 && i < count; i++) {
+      String edited = i < now.size() ? now.get(i).toString() : "";
+      String original = i < before.size() ? before.get(i).toString() : "";
+      if (!withoutSpace(edited).equals(withoutSpace(original))) {
+        return "statement %s of schema step %s is \"%s\", but %s \"%s\"; %s"
+            .formatted(i + 1, step + 1, edited, source, original, advice);
+      }
+    }
+    return "schema step %s is \"%s\", but %s \"%s\"; %s"
+        .formatted(step + 1, own, source, old, advice);
   }
 
   /** A new member would run the step first, and then could not replay the refused migration. */

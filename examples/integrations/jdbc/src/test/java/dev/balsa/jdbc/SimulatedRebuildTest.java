@@ -45,6 +45,10 @@ class SimulatedRebuildTest {
       this.migrations = List.of(migrations);
     }
 
+    void keep(Rows copy) {
+      runUntil(2, copy);
+    }
+
     @Override
     public int supportedVersion() {
       return 1 + migrations.size();
@@ -131,6 +135,16 @@ class SimulatedRebuildTest {
     assertThatThrownBy(() -> upgradeTo(SCHEMA.replace("see below", "")))
         .hasMessageContaining("their comments");
     upgradeTo(SCHEMA.replace("\n", "\r\n"));
+  }
+
+  @Test
+  void aCopyWithAnotherSchemaNamesThatStatementToo() {
+    Rows edited = new Rows(SqlDatabase.sqlite(), SCHEMA.replace("(due)", "(due, id)"));
+
+    assertThatThrownBy(() -> edited.keep(new Rows(SqlDatabase.sqlite(), SCHEMA)))
+        .hasMessageStartingWith(
+            "statement 3 of schema step 1 is \"CREATE INDEX by_due ON t (due, id)\", but in the copy")
+        .hasMessageNotContaining("by_old");
   }
 
   private static void upgradeTo(String schema) {
