@@ -170,7 +170,7 @@ final class H2Dump {
       } catch (SQLException e) {
         // Rows from before strict mode may satisfy a constraint only in the local zone.
         LOG.warn(
-            "{} does not load in UTC, so generated columns follow this JVM's zone and can differ between members; correct the rows: {}",
+            "{} does not load in UTC, so generated columns follow this JVM's zone and can differ between members; correct the rows, and then restart every member: {}",
             file,
             String.valueOf(e.getMessage()).replaceAll("\\p{Cntrl}", " "));
       }
@@ -180,6 +180,27 @@ final class H2Dump {
 
   static boolean isJvmInUtc() {
     return ZoneId.systemDefault().normalized().equals(ZoneOffset.UTC);
+  }
+
+  /** Whether the session is in UTC, although this JVM is not. */
+  static boolean isInForeignZone(Sql sql) throws SQLException {
+    String zone =
+        "SELECT setting_value FROM information_schema.settings WHERE setting_name = 'TIME ZONE'";
+    return !isJvmInUtc() && sql.strings(zone).contains("UTC");
+  }
+
+  /** Runs a schema step on a loaded dump with the constants that it has on a new member. */
+  static void runInLocalZone(Sql sql, List<SqlText> step) throws SQLException {
+    for (SqlText statement : step) {
+      try {
+        sql.execute("SET TIME ZONE LOCAL");
+        sql.execute(statement.toString());
+      } catch (SQLException e) {
+        // ALTER TABLE computes generated columns again, and those may be valid only in UTC.
+        sql.execute("SET TIME ZONE 'UTC'");
+        sql.execute(statement.toString());
+      }
+    }
   }
 
   private Sql fill(boolean keepsRows, boolean usesUtc) throws IOException, SQLException {

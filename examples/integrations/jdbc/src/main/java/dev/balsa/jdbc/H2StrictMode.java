@@ -62,9 +62,9 @@ final class H2StrictMode implements StrictMode {
   /** A member that restarts computes them in UTC from now on, so all members must do that now. */
   private boolean hasLocallyGeneratedColumns() throws SQLException {
     return !H2Dump.isJvmInUtc()
+        && !H2Dump.isInForeignZone(sql)
         && !sql.strings(
-                "SELECT column_name FROM information_schema.columns WHERE is_generated = 'ALWAYS' AND 'UTC' <>"
-                    + " (SELECT setting_value FROM information_schema.settings WHERE setting_name = 'TIME ZONE')")
+                "SELECT column_name FROM information_schema.columns WHERE is_generated = 'ALWAYS'")
             .isEmpty();
   }
 

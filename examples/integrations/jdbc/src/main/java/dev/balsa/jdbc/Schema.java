@@ -136,17 +136,15 @@ record Schema(SqlDatabase database, List<String> steps, List<String> migrated) {
     sql.execute(
         "CREATE TABLE IF NOT EXISTS balsa_sessions (id VARBINARY PRIMARY KEY, content VARBINARY)");
     sql.execute("CREATE TABLE IF NOT EXISTS balsa_schema (step INTEGER PRIMARY KEY, ddl VARCHAR)");
-    if (database.isH2()
-        && steps.stream()
-            .skip(done)
-            .flatMap(step -> database.parse(step).statements().stream())
-            .anyMatch(StepRules::fillsRows)) {
-      // A dump may have loaded in UTC, but a new member writes these rows in its JVM's zone.
-      sql.execute("SET TIME ZONE LOCAL");
-    }
+    boolean isLoadedInUtc = database.isH2() && done > 0 && H2Dump.isInForeignZone(sql);
     for (int i = done; i < steps.size(); i++) {
       try {
-        sql.execute(SqlScripts.ofStep(database, steps.get(i)));
+        String step = SqlScripts.ofStep(database, steps.get(i));
+        if (isLoadedInUtc) {
+          H2Dump.runInLocalZone(sql, database.parse(step).statements());
+        } else {
+          sql.execute(step);
+        }
       } catch (SQLException e) {
         throw new SQLException(
             "schema step %s failed: %s: %s".formatted(i + 1, steps.get(i), e.getMessage()), e);

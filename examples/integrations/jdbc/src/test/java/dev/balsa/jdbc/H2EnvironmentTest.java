@@ -82,6 +82,21 @@ class H2EnvironmentTest {
   }
 
   @Test
+  void anAppendedStepHasTheConstantsThatItHasOnANewMemberBesideRowsThatNeedUtc()
+      throws IOException {
+    Replica replica =
+        keep(
+            open(true, "2030-03-01 23:30:00Z", "2030-03-02 09:00:00Z")
+                .restart(
+                    "ALTER TABLE visits ADD COLUMN note VARCHAR; CREATE TABLE opening (id INT, since TIMESTAMP WITH TIME ZONE DEFAULT TIMESTAMP WITH TIME ZONE '2030-01-01 00:00:00')"));
+    replica.write("INSERT INTO opening (id) VALUES (1)");
+
+    assertThat(replica.rows("SELECT CAST(since AS VARCHAR) FROM opening"))
+        .containsExactly("2030-01-01 00:00:00+01");
+    assertThat(replica.rows(DAYS)).containsExactly("2030-03-01", "2030-03-02");
+  }
+
+  @Test
   void anotherGroupsDumpLoadsInTheLocalZone() throws IOException {
     assertThat(keep(open(false, "2030-03-01 23:30:00Z").restart()).rows(DAYS))
         .containsExactly("2030-03-02");
