@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import java.lang.reflect.Method;
+import java.sql.SQLException;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -19,6 +21,23 @@ final class StackReserve {
   private static final int FRAMES = 400;
 
   private StackReserve() {}
+
+  /**
+   * Initializes what a row mapper's getter can first need, because a mapper may recurse too, and a
+   * check for each getter would slow every query down.
+   */
+  static void prepare() {
+    SQLException failure = new SQLException();
+    try {
+      // JDK 17 generates an accessor after 15 reflective calls of one method.
+      Method getter = SQLException.class.getMethod("getErrorCode");
+      for (int i = 0; i < 20; i++) {
+        var unused = getter.invoke(failure);
+      }
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException(e);
+    }
+  }
 
   /** Throws {@link StackOverflowError} unless the stack has space for a statement. */
   static void require() {

@@ -9,6 +9,8 @@ import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.query.QueryGuard;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.ResultSet;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -25,7 +27,7 @@ class StackOverflowTest {
   @TempDir Path root;
 
   @ParameterizedTest
-  @CsvSource({"sqlite,query", "sqlite,report", "sqlite,connection", "h2,query"})
+  @CsvSource({"sqlite,query", "sqlite,report", "sqlite,connection", "sqlite,mapper", "h2,query"})
   void aQueryThatOverflowsItsStackAtAnyPointFailsAlone(String database, String way)
       throws Exception {
     Path output = root.resolve("output");
@@ -79,12 +81,27 @@ class StackOverflowTest {
     RowMapper<String> text = row -> row.getString(1);
     return switch (way) {
       case "query" -> atEachDepth(() -> replica.map(select, text));
+      case "mapper" -> replica.map(select, StackOverflowTest::textAfterAFailure);
       case "connection" -> atEachDepth(() -> StoppedQueriesTest.throughJdbc(replica, select));
       default -> {
         var report = replica.sqlReport(reader -> atEachDepth(() -> reader.query(select, text)));
         yield report.detach(() -> {}).orElseThrow().answer().get();
       }
     };
+  }
+
+  /** The first getter overflows at each point of its failure. */
+  private static String textAfterAFailure(ResultSet row) throws SQLException {
+    var unused =
+        fromFullStack(
+            () -> {
+              try {
+                return row.getString("missing");
+              } catch (SQLException expected) {
+                return expected;
+              }
+            });
+    return row.getString(1);
   }
 
   private static Object atEachDepth(Supplier<Object> query) {
