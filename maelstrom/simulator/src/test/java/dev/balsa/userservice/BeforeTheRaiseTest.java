@@ -112,6 +112,38 @@ class BeforeTheRaiseTest {
   }
 
   @Test
+  void aTimerThatFailsAtTheFifthTimeoutInARowIsFound() {
+    record Claim(String job) {}
+    Codec<Claim> claims = Codec.of(Claim.class);
+    class Retrying extends Steps<Claim> {
+      Retrying() {
+        super(claims);
+      }
+
+      /** Counts how often one job, which its hash stands for, was claimed in a row. */
+      @Override
+      protected Done apply(Claim claim, long index) {
+        long job = 100L * claim.job().hashCode();
+        long steps = state().steps();
+        boolean isRetry = steps > job && steps < job + 5 && state().due().isEmpty();
+        restoreState(new State(isRetry ? steps + 1 : job + 1, Optional.of(now().plusSeconds(60))));
+        return new Done(0, 0);
+      }
+
+      @Override
+      public void onTime(Instant now) {
+        if (version() == 1 && Math.floorMod(state().steps(), 100) == 5) {
+          throw new IllegalStateException("no such state");
+        }
+        super.onTime(now);
+      }
+    }
+
+    assertThatThrownBy(Simulation.of(Retrying::new, claims).fromVersion(1)::checkWithoutFaults)
+        .hasMessageContainingAll("after 10 steps", "no such state");
+  }
+
+  @Test
   void aNewQueryMayFailBeforeItsRaiseAndTheReportCountsTheTimerByVersion() {
     SimulationReport report =
         Simulation.of(() -> new Steps<>(STEP), STEP)

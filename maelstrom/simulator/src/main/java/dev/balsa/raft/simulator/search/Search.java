@@ -44,6 +44,9 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
   /** How many deadlines fire in a row at the end of a run that stays below the raise. */
   private static final int LAST_DEADLINES = 10;
 
+  /** Enough for the usual limits of three and five attempts. */
+  private static final int MAX_RETRIES = 5;
+
   static final long START_MILLIS = Instant.parse("2030-01-01T00:00:00Z").toEpochMilli();
   private static final long MAX_WAIT_MILLIS = Duration.ofDays(2).toMillis();
 
@@ -201,15 +204,32 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
     long fireOneIn = chance.logUniform(1, 8);
     for (int step = 0; step < STEPS && replay.failure == null; step++) {
       long deadline = replay.control.deadlineMillis();
-      send(replay, new Draw<>(generator, codec, chance, replay.earlier));
+      Draw<C> draw = new Draw<>(generator, codec, chance, replay.earlier);
+      send(replay, draw);
       if (replay.control.deadlineMillis() < deadline && chance.oneIn(fireOneIn)) {
         fireNextDeadline(replay);
+        // A written generator may rely on never sending a command twice.
+        if (isDerived && chance.oneIn(2)) {
+          retryAndTimeOut(replay, draw.command());
+        }
       }
     }
     for (int i = 0; i < LAST_DEADLINES; i++) {
       fireNextDeadline(replay);
     }
     countOnTimeCalls(replay);
+  }
+
+  /** Acts as a worker that keeps dying, which reaches a timer's branch for the last attempt. */
+  private void retryAndTimeOut(Replay<R, M> replay, C command) {
+    for (int i = 0; i < MAX_RETRIES; i++) {
+      long deadline = replay.control.deadlineMillis();
+      replay.append(LogEntry.plain(codec.encode(command)));
+      if (replay.control.deadlineMillis() >= deadline) {
+        return;
+      }
+      fireNextDeadline(replay);
+    }
   }
 
   private void fireNextDeadline(Replay<R, M> replay) {
