@@ -38,6 +38,32 @@ public record ServerOptions(
   public static final ServerOptions DEFAULTS =
       new OptionFlags().check(List.of(), List.of(), warning -> {});
 
+  /** With a liveness that no blocked loop fails. */
+  public ServerOptions(
+      Limits limits,
+      KeepAlive keepAlive,
+      HttpOptions http,
+      Set<FeatureGate> gates,
+      List<String> httpUrls,
+      List<String> morePeerUrls,
+      boolean forceNewCluster,
+      boolean autoRepair,
+      long scrubBytesPerSecond,
+      boolean requireAllFounders) {
+    this(
+        limits,
+        keepAlive,
+        http,
+        gates,
+        httpUrls,
+        morePeerUrls,
+        forceNewCluster,
+        autoRepair,
+        scrubBytesPerSecond,
+        requireAllFounders,
+        Duration.ZERO);
+  }
+
   /**
    * HTTP/2 pings. Zero disables each.
    *

@@ -28,6 +28,11 @@ public final class GuardedReplica implements Replica {
   private volatile boolean isCondemned;
 
   /** Guards a node that has just started; {@code lacksEntries} is what its log said before. */
+  public GuardedReplica(RaftNode<Result> node, boolean lacksEntries) {
+    this(node, lacksEntries, Duration.ZERO);
+  }
+
+  /** The same for a member that needs a restart once its loop has been blocked for this long. */
   public GuardedReplica(RaftNode<Result> node, boolean lacksEntries, Duration maxLoopStall) {
     this.node = node;
     this.maxLoopStall = maxLoopStall;

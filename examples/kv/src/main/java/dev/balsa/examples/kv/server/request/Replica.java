@@ -7,7 +7,6 @@ import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RepairStatus;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -55,6 +54,6 @@ public interface Replica {
 
   /** This node, whose store may be served at once. */
   static Replica of(RaftNode<Result> node) {
-    return new GuardedReplica(node, false, Duration.ZERO);
+    return new GuardedReplica(node, false);
   }
 }
