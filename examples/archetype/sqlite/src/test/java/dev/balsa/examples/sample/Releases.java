@@ -21,6 +21,7 @@ import com.sun.source.util.Trees;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.charset.CharacterCodingException;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -313,11 +314,25 @@ final class Releases {
     for (Path folder : foldersOf(copy).stream().filter(Files::exists).toList()) {
       try (Stream<Path> paths = Files.walk(folder)) {
         for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
-          Files.delete(path);
+          boolean isUnchecked =
+              path.getFileName().toString().startsWith(".") && Files.isRegularFile(path);
+          if (isUnchecked) {
+            report.add("Kept " + nameOf(path) + ", which is not part of the copy.");
+          } else {
+            deleteUnlessFilled(path);
+          }
         }
       }
     }
     report.add(0, "Deleted the copy of version " + version + ".");
+  }
+
+  private static void deleteUnlessFilled(Path path) throws IOException {
+    try {
+      Files.delete(path);
+    } catch (DirectoryNotEmptyException e) {
+      // It holds a file that was kept.
+    }
   }
 
   private void removeCopyFromSimulation(Path copy, int oldest) throws IOException {

@@ -130,6 +130,10 @@ class ReleasesTest {
     }
     run("accept 1");
     new Releases(project).requireUnchangedCopies();
+
+    write(MAIN + "v1/.notes", "no checksum covers a hidden file");
+    assertThat(run("delete 1")).contains("Kept ", ".notes");
+    assertThat(project.resolve(MAIN + "v1").toFile().list()).containsExactly(".notes");
   }
 
   @Test
