@@ -13,6 +13,8 @@ import dev.balsa.raft.simulator.TypedSimulation;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What the quick search says about a release's SQL. */
 @Tag("slow")
@@ -120,6 +122,27 @@ class SimulatedRebuildTest {
     assertThat(warningsOf(simulation(SqlDatabase.sqlite(), SCHEMA, migration))).isEmpty();
     assertThat(warningsOf(simulation(SqlDatabase.sqlite(), SCHEMA, "UPDATE t SET due = NULL")))
         .isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "id INT); CREATE UNIQUE INDEX i ON t (id)|id INT); DROP TABLE old; CREATE INDEX i ON t (id)|index i",
+        "id INT); CREATE INDEX i ON t (id)|id INT); CREATE INDEX IF NOT EXISTS i ON t (id)|index i",
+        "id INT UNIQUE)|id INT)|unique key t(id)",
+        "id INT UNIQUE)|id INT PRIMARY KEY) WITHOUT ROWID|",
+        "id INT); CREATE UNIQUE INDEX i ON t (id)|id INTEGER PRIMARY KEY); DROP TABLE old|"
+      })
+  void anIndexIsKeptOnlyByOneThatDoesItsJob(String before, String after, String loss) {
+    String create = "CREATE TABLE t (n INT, due INT, ";
+    String[] parts = (after + ";").split(";", 2);
+    String migration =
+        "ALTER TABLE t RENAME TO old; %s%s; INSERT INTO t SELECT * FROM old; %s"
+            .formatted(create, parts[0], parts[1]);
+
+    assertThat(warningsOf(simulation(SqlDatabase.sqlite(), create + before, migration)))
+        .isEqualTo(loss == null ? List.of() : List.of(LOSES + loss));
   }
 
   @Test

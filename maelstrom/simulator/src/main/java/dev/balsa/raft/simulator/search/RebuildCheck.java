@@ -78,7 +78,7 @@ final class RebuildCheck {
 
   private void checkColumn(List<Migration> due, Column column, List<String> old, SqlTables after) {
     String table = column.table();
-    String ofRows = name(due, table, "the rows of " + table);
+    String ofRows = name(due, table, rowsOf(table));
     if (after.isEmpty(table)) {
       if (!old.isEmpty()) {
         add(ofRows, "The rebuilt table is empty. Copy the rows before you drop the old one.");
@@ -105,21 +105,48 @@ final class RebuildCheck {
           due.stream().anyMatch(each -> has(each, "DROP INDEX (IF EXISTS )?%s", index.name()))
               || dropped.stream().anyMatch(column -> uses(index, column));
       boolean isKept =
-          indexes.stream()
-              .anyMatch(
-                  other ->
-                      other.name().equalsIgnoreCase(index.name())
-                          || (!was.contains(other) && replaces(other, index)));
-      if (rebuildingVersion(due, index.table()) > 0
-          && !index.definition().isEmpty()
-          && !isIntended
-          && !isKept) {
+          indexes.stream().anyMatch(other -> keeps(other, index, was))
+              || columns.stream().anyMatch(column -> isRowIdFor(column, index));
+      boolean isTableReported = losses.containsKey(name(due, index.table(), rowsOf(index.table())));
+      if (rebuildingVersion(due, index.table()) == 0 || isIntended || isKept || isTableReported) {
+        continue;
+      }
+      if (!index.definition().isEmpty()) {
         add(
             name(due, index.table(), "the index " + index.name()),
             "Dropping the old table %s drops its indexes. Create this one again, or drop it by name."
                 .formatted(index.table()));
+      } else if (index.isUnique()) {
+        String key = index.columns().replaceAll(",$", "");
+        add(
+            name(due, index.table(), "the unique key %s(%s)".formatted(index.table(), key)),
+            "The rebuilt table accepts duplicates. Declare the UNIQUE or PRIMARY KEY again.");
       }
     }
+  }
+
+  private static String rowsOf(String table) {
+    return "the rows of " + table;
+  }
+
+  /** The name of an index that a constraint implies is generated, and so means nothing. */
+  private static boolean keeps(Index other, Index index, List<Index> was) {
+    if (index.definition().isEmpty()) {
+      return replaces(other, index);
+    }
+    // A renamed table takes its indexes along, and CREATE INDEX IF NOT EXISTS then does nothing.
+    boolean isSame =
+        other.name().equalsIgnoreCase(index.name())
+            && other.table().equalsIgnoreCase(index.table())
+            && (other.isUnique() || !index.isUnique());
+    return isSame || (!was.contains(other) && replaces(other, index));
+  }
+
+  /** SQLite's INTEGER PRIMARY KEY is unique and ordered, and has no index. */
+  private static boolean isRowIdFor(Column column, Index index) {
+    return column.isRowId()
+        && column.table().equalsIgnoreCase(index.table())
+        && index.columns().equalsIgnoreCase(column.name() + ",");
   }
 
   private static boolean replaces(Index other, Index index) {
@@ -133,7 +160,7 @@ final class RebuildCheck {
   private static boolean uses(Index index, Column column) {
     return index.table().equals(column.table())
         && Pattern.compile("(?i)(?<!\\w)" + Pattern.quote(column.name()) + "(?!\\w)")
-            .matcher(index.definition())
+            .matcher(index.columns() + index.definition())
             .find();
   }
 

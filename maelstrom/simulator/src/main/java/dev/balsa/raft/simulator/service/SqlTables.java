@@ -51,10 +51,11 @@ public final class SqlTables {
 
   private static final String SQLITE_INDEXES =
       """
-      SELECT m.tbl_name, m.name, i."unique",
-        (SELECT group_concat(COALESCE(name, '') || ',', '') FROM pragma_index_info(m.name)), m.sql
-      FROM sqlite_master m, pragma_index_list(m.tbl_name) i
-      WHERE m.type = 'index' AND i.name = m.name ORDER BY m.name""";
+      SELECT t.name, i.name, i."unique",
+        (SELECT group_concat(COALESCE(name, '') || ',', '') FROM pragma_index_info(i.name)),
+        (SELECT sql FROM sqlite_master WHERE type = 'index' AND name = i.name)
+      FROM sqlite_master t, pragma_index_list(t.name) i
+      WHERE t.type = 'table' ORDER BY i.name""";
 
   private static final String H2_INDEXES =
       """
