@@ -443,7 +443,7 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
 
   /**
    * A leader without the code of the group's version lets the time stand still until the raise. No
-   * deadline then comes due on a member that has that code, and no member without it must stop.
+   * further deadline then comes due on a member that has that code, and none without it must stop.
    */
   private byte[] timeEntry(long elapsedMillis, long floorMillis, boolean isExact) {
     boolean standsStill =
