@@ -121,9 +121,11 @@ class EarlierReleaseTest {
 
   @Test
   void anOldStateCanBeRaisedWithoutTheCopy() {
-    try (var test = start(1, 1)) {
+    try (var log = new CapturedLog();
+        var test = start(1, 1)) {
       test.apply("first");
       test.restart(() -> Stamps.chain(3, 3));
+      assertThat(log.lines("raise the version before any client")).hasSize(1);
       test.raiseVersion(3);
       assertThat(test.apply("second")).isEqualTo(3);
     }

@@ -19,6 +19,8 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A typed machine's replicated time and application version, which share one session row, and its
@@ -29,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class Control implements MachineControl, ReplaySupervisor.Subject {
+  private static final Logger LOG = LoggerFactory.getLogger(TypedMachine.class);
+
   /** Below what the longest tick leaves of a table that has filled evenly: seven eighths. */
   private static final int NEARLY_FULL_PERCENT = 85;
 
@@ -114,6 +118,12 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
     setVersion(row == null ? 1 : ByteBuffer.wrap(row).getInt(Long.BYTES));
     settings.load(rows, machine.schemaFingerprints());
     migrations.review(rows);
+    if (runningCode() == null && !settings.isNewGroup()) {
+      LOG.warn(
+          "this member's state has application version {}, but its code runs only from version {}. A command before the raise stops it; raise the version before any client sends one, or start it with the copy of the earlier release",
+          appliedVersion,
+          oldestRunnableVersion());
+    }
   }
 
   void apply(Operation.Settings entry) throws IOException {
