@@ -97,7 +97,7 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
 
   static Control of(Object machine) {
     if (machine instanceof TypedMachine<?, ?> typed) {
-      return typed.release.owner().control;
+      return typed.ownRelease.owner().control;
     }
     throw new IllegalStateException(
         machine.getClass().getName()
@@ -168,7 +168,7 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
 
   /** The machine or copy that runs commands and timers now; null if that copy was deleted. */
   @Nullable TypedMachine<?, ?> runningCode() {
-    return machine.release.at(appliedVersion);
+    return machine.ownRelease.at(appliedVersion);
   }
 
   TypedMachine<?, ?> requireRunningCode() throws IOException {
@@ -181,7 +181,7 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
           "the group uses application version %s here, but %s has the code only from version %s; start it with the copy of the earlier release, by runUntil(%s, copy) in place of runsFrom(%s). This member's data is kept"
               .formatted(
                   appliedVersion,
-                  Objects.requireNonNull(machine.release.at(oldest)).getClass().getName(),
+                  Objects.requireNonNull(machine.ownRelease.at(oldest)).getClass().getName(),
                   oldest,
                   oldest,
                   oldest));
@@ -194,7 +194,7 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
    * The group can be raised while the command is on its way into the log. For any thread.
    */
   int versionNeededFor(byte[] command) {
-    Release<TypedMachine<?, ?>> newer = machine.release;
+    Release<TypedMachine<?, ?>> newer = machine.ownRelease;
     while (newer.firstVersion() > publishedVersion) {
       Release<TypedMachine<?, ?>> copy = newer.copy();
       if (copy == null) {
@@ -214,12 +214,12 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
 
   @Override
   public List<Object> earlierReleases() {
-    return machine.release.chain().stream().skip(1).<Object>map(Release::machine).toList();
+    return machine.ownRelease.chain().stream().skip(1).<Object>map(Release::machine).toList();
   }
 
   @Override
   public int oldestRunnableVersion() {
-    return machine.release.oldestVersion();
+    return machine.ownRelease.oldestVersion();
   }
 
   /** Commands share a time entry, and an earlier one may have set a deadline that is overdue. */
@@ -383,7 +383,7 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
       throw new IllegalArgumentException(
           "supportedVersion() must be at least 1, but is " + supported);
     }
-    return Math.max(supported, machine.release.firstVersion());
+    return Math.max(supported, machine.ownRelease.firstVersion());
   }
 
   @Override

@@ -91,7 +91,7 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
           "this %s is already in use; pass runUntil a new object"
               .formatted(copy.getClass().getName()));
     }
-    beginAt(version, copy.release);
+    beginAt(version, copy.ownRelease);
     Class<?> base = shareDatabaseWith(copy);
     new Overrides(getClass(), base).requireNoStateHook(Migration.Action.class);
     new Overrides(copy.getClass(), base).requireNoStateHook(Migration.Action.class);
@@ -114,10 +114,10 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
 
   private void beginAt(int version, @Nullable Release<TypedMachine<?, ?>> copy) {
     // A later call would take effect at another log index on each member.
-    if (isInUse || release.isCopy()) {
+    if (isInUse || ownRelease.isCopy()) {
       throw new IllegalStateException("call runUntil and runsFrom only in the constructor");
     }
-    release.beginAt(version, copy);
+    ownRelease.beginAt(version, copy);
   }
 
   /**
@@ -139,7 +139,7 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
     if (isInUse) {
       return;
     }
-    for (Release<TypedMachine<?, ?>> newer : release.chain()) {
+    for (Release<TypedMachine<?, ?>> newer : ownRelease.chain()) {
       Release<TypedMachine<?, ?>> copy = newer.copy();
       if (copy != null) {
         newer
@@ -394,7 +394,7 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
   @Override
   public final long open(MachineContext context) throws IOException {
     // Its writes would go to its owner's database.
-    if (release.isCopy()) {
+    if (ownRelease.isCopy()) {
       throw new IllegalStateException(
           "this %s was passed to runUntil, and cannot run by itself; create a new one"
               .formatted(getClass().getName()));

@@ -41,7 +41,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
   final Control control;
   final Skips<R> skips;
   final Checks checks = new Checks(this);
-  final Release<TypedMachine<?, ?>> release = new Release<>(this);
+  final Release<TypedMachine<?, ?>> ownRelease = new Release<>(this);
   boolean isChanging;
 
   /** A batch is being applied, or has failed and left a part of its changes. */
@@ -131,7 +131,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
    * replaced. False in a read, whose writes would reach one replica alone.
    */
   protected final boolean isStateChangeInProgress() {
-    return release.owner().isChanging;
+    return ownRelease.owner().isChanging;
   }
 
   /**
@@ -139,7 +139,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
    * first. It shows a base class for a database where one call of {@code onTime} ends.
    */
   protected final long currentEntryIndex() {
-    return release.owner().entryIndex;
+    return ownRelease.owner().entryIndex;
   }
 
   /**
@@ -147,7 +147,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
    * It is 0 until the group's first time entry.
    */
   protected final long replicatedTimeMillis() {
-    return release.owner().control.now();
+    return ownRelease.owner().control.now();
   }
 
   /**
@@ -155,7 +155,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
    * nextDeadline}, it cannot affect the replicated state.
    */
   protected final boolean isClientReadInProgress() {
-    return release.owner().control.isReading;
+    return ownRelease.owner().control.isReading;
   }
 
   /**
@@ -164,7 +164,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
    */
   @SuppressWarnings("ReferenceEquality") // threads have no other equality
   protected final boolean isMachineCallOnThisThread() {
-    return release.owner().control.caller == Thread.currentThread();
+    return ownRelease.owner().control.caller == Thread.currentThread();
   }
 
   /**
@@ -173,7 +173,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
    * reset what belongs to one call. It differs between members. Only for the calling thread.
    */
   protected final long currentMachineCallNumber() {
-    return release.owner().control.calls;
+    return ownRelease.owner().control.calls;
   }
 
   /** Kept here, so that a handle per request does not open a session per request. Any thread. */
@@ -221,7 +221,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
   /** Encodes as all members do, whatever their code: a result's size counts toward the limits. */
   @SuppressWarnings("unchecked") // the caller has it from this machine
   final byte[] encodeResult(Object result) {
-    return results.encodeForVersion((R) result, release.owner().control.appliedVersion);
+    return results.encodeForVersion((R) result, ownRelease.owner().control.appliedVersion);
   }
 
   final void supervise(ReplaySupervisor supervisor) {
@@ -422,8 +422,8 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
    */
   protected final void recordWriteForReplay(@Nullable Object... parts) {
     // The application may react to a storage error, which a replay will not meet.
-    if (!release.owner().hasDatabaseFailed()) {
-      release.owner().table.replays.onWrite(parts);
+    if (!ownRelease.owner().hasDatabaseFailed()) {
+      ownRelease.owner().table.replays.onWrite(parts);
     }
   }
 
@@ -445,7 +445,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
 
   /** The group's replicated settings, as of the entry that is being applied. */
   protected final GroupSettings groupSettings() {
-    return release.owner().control.settings.current();
+    return ownRelease.owner().control.settings.current();
   }
 
   /**
