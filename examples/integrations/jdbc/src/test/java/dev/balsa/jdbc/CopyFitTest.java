@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The copies with which a machine does not start. */
+@SuppressWarnings("SameNameButDifferent") // a copy keeps the names of its records
 class CopyFitTest {
   private static final SqlDatabase SQLITE = SqlDatabase.sqlite();
 
