@@ -16,10 +16,8 @@ import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.sim.CrashMode;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
@@ -50,7 +48,7 @@ public final class LevelUpgrade {
   private final Map<Long, Integer> limits = new TreeMap<>();
 
   /** The processes of the newest release that were asked to close for a rollback. */
-  private final Set<RaftHost> closedForRollback = new HashSet<>();
+  private final List<RaftHost> closedForRollback = new ArrayList<>();
 
   private int older = NEWEST;
   private int deployed = NEWEST;
