@@ -126,7 +126,7 @@ final class EtcdSnapshot implements Closeable {
     long storeBytes = history.heapBytes() + leaseBytes;
     // A member's default quota is a third of its heap.
     long memberHeapMib = storeBytes * 3 / MIB + 128;
-    // Checked before loading, because the JVM exits when it runs out of memory. Large values can
+    // Checked before loading, because the size is known and gives exact advice. Large values can
     // leave a quarter of their heap regions unused.
     if (storeBytes / 3 * 4 + 24 * MIB > maxHeapBytes) {
       throw new IOException(

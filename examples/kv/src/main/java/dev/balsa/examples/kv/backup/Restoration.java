@@ -150,15 +150,22 @@ final class Restoration {
       }
       System.out.println(EtcdSnapshot.summary(saved));
     } else if (bump.isWanted()) {
-      saved = Backup.load(file);
-    } else {
+      // Verified first: a corrupt length must not be allocated.
+      long revision = bump.bumped(copyBackup(OutputStream.nullOutputStream()));
       return out -> {
-        try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
-          return Backup.read(in, out);
-        }
+        Backup.copyCompactedAt(revision, file, out);
+        return revision;
       };
+    } else {
+      return this::copyBackup;
     }
     return out -> bump.write(saved, out);
+  }
+
+  private long copyBackup(OutputStream out) throws IOException {
+    try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
+      return Backup.read(in, out);
+    }
   }
 
   private IOException cannotRestore(IOException cause) {

@@ -66,21 +66,21 @@ final class RevisionBump {
   long write(MachineSnapshot saved, OutputStream out) throws IOException {
     State state = saved.contents().state();
     if (isWanted()) {
-      if (amount > MAX_REVISION - state.revision()) {
-        throw new IOException(
-            "revision "
-                + state.revision()
-                + " plus --bump-revision "
-                + amount
-                + " exceeds "
-                + MAX_REVISION
-                + "; choose a smaller amount");
-      }
-      state = state.compactedAt(state.revision() + amount);
+      state = state.compactedAt(bumped(state.revision()));
     }
     new MachineSnapshot(saved.notes(), new StoreSnapshot(state, saved.contents().leases()))
         .writeTo(out);
     return state.revision();
+  }
+
+  /** The revision that a store at the saved one is raised to. */
+  long bumped(long saved) throws IOException {
+    if (amount > MAX_REVISION - saved) {
+      throw new IOException(
+          "revision %s plus --bump-revision %s exceeds %s; choose a smaller amount"
+              .formatted(saved, amount, MAX_REVISION));
+    }
+    return saved + amount;
   }
 
   void warnIfAbsent(long revision) {

@@ -33,6 +33,9 @@ import picocli.CommandLine.Parameters;
     header = "Works with files that 'etcdctl snapshot save FILE' has saved.",
     subcommands = {SnapshotCommand.Restore.class, SnapshotCommand.Status.class})
 public final class SnapshotCommand implements Runnable {
+  /** A key with a tiny value takes about 140 bytes of heap, and as few as 25 in an exported log. */
+  private static final int HEAP_PER_FILE_BYTE = 6;
+
   @Option(
       names = {"-h", "--help"},
       usageHelp = true,
@@ -63,7 +66,25 @@ public final class SnapshotCommand implements Runnable {
                       : failure.getMessage()));
           return Ending.FAILED;
         });
-    return parser.execute(arguments);
+    try {
+      return parser.execute(arguments);
+    } catch (OutOfMemoryError e) {
+      // Only replaying an exported log shows how large its store is. The store is unreachable by
+      // now, and a restore has deleted what it wrote.
+      CommandLine.Model.CommandSpec command = parser.getParseResult().subcommand().commandSpec();
+      Path file = command.positionalParameters().get(0).getValue();
+      System.err.println(command.qualifiedName() + ": " + heapAdvice(file, e));
+      return Ending.FAILED;
+    }
+  }
+
+  private static String heapAdvice(Path file, OutOfMemoryError cause) {
+    long heapMib = Runtime.getRuntime().maxMemory() >> 20;
+    long fileMib = file.toFile().length() >> 20;
+    long neededMib = Math.max(2 * heapMib, HEAP_PER_FILE_BYTE * fileMib + 128);
+    return ("the store in %s (%s MiB) does not fit in a heap of %s MiB (%s); nothing was changed."
+            + " Set BALSA_JAVA_OPTS=-Xmx%sm for this command")
+        .formatted(file, fileMib, heapMib, cause.getMessage(), neededMib);
   }
 
   static void warn(String message) {

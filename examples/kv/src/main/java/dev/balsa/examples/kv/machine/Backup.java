@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.machine;
 
+import dev.balsa.examples.kv.store.StoreSnapshot;
 import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -103,6 +105,22 @@ public final class Backup {
       throw new IOException("it is damaged: its digest is another one");
     }
     return revision;
+  }
+
+  /**
+   * Copies the state out of a file that {@link #read} has verified, and compacts it at a later
+   * revision. The keys need not fit in memory.
+   */
+  public static void copyCompactedAt(long laterRevision, Path file, OutputStream state)
+      throws IOException {
+    try (DataInputStream in =
+        new DataInputStream(new BufferedInputStream(Files.newInputStream(file), COPY_BYTES))) {
+      in.skipNBytes(HEAD_BYTES);
+      DataOutputStream out = new DataOutputStream(new BufferedOutputStream(state, COPY_BYTES));
+      MachineSnapshot.writeNotes(MachineSnapshot.readNotes(in), out);
+      StoreSnapshot.copyCompactedAt(laterRevision, in, out);
+      out.flush();
+    }
   }
 
   /**

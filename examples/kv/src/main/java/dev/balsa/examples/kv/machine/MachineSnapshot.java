@@ -58,11 +58,15 @@ public record MachineSnapshot(ClusterNotes notes, StoreSnapshot contents)
   @Override
   public void writeTo(OutputStream out) throws IOException {
     DataOutputStream data = new DataOutputStream(new BufferedOutputStream(out, BUFFER_BYTES));
+    writeNotes(notes, data);
+    contents.writeTo(data);
+    data.flush();
+  }
+
+  static void writeNotes(ClusterNotes notes, DataOutputStream data) throws IOException {
     data.writeInt(notes.hasAccounts() ? MAGIC : MAGIC_WITHOUT_ACCOUNTS);
     data.writeInt(notes.getSerializedSize());
     notes.writeTo(data);
-    contents.writeTo(data);
-    data.flush();
   }
 
   /** How many bytes are written. Reads all of it. */

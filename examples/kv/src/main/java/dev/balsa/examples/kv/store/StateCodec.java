@@ -24,7 +24,7 @@ final class StateCodec {
   /** More than any request may carry. Checked before anything is allocated. */
   private static final int MAX_BYTES = 32 << 20;
 
-  private static final Comparator<KeyVersion> LOG_ORDER =
+  static final Comparator<KeyVersion> LOG_ORDER =
       Comparator.comparingLong(KeyVersion::modRevision).thenComparingInt(KeyVersion::position);
 
   private StateCodec() {}
@@ -103,7 +103,7 @@ final class StateCodec {
       throw new IOException(
           "not a key-value store: revision " + revision + ", compacted at " + compactRevision);
     }
-    KeyReader reader = new KeyReader(in, revision, compactRevision);
+    KeyReader reader = new KeyReader(in, revision, compactRevision, /* keepsPast= */ true);
     try {
       KeyTree tree = KeyTree.ofSorted(reader);
       reader.logged.sort(LOG_ORDER);
@@ -114,17 +114,39 @@ final class StateCodec {
     }
   }
 
+  /** Copies a state as {@link State#compactedAt} changes it, with one key in memory at a time. */
+  static void copyCompactedAt(long laterRevision, DataInputStream in, DataOutputStream out)
+      throws IOException {
+    KeyReader reader = new KeyReader(in, in.readLong(), in.readLong(), /* keepsPast= */ false);
+    out.writeLong(laterRevision);
+    out.writeLong(laterRevision);
+    try {
+      while (reader.hasNext()) {
+        KeyVersion newest = reader.next().newest();
+        if (!newest.isTombstone()) {
+          writeKey(List.of(newest), out);
+        }
+      }
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    }
+    out.writeInt(END);
+  }
+
   /** The histories in a stream, one by one. */
   private static final class KeyReader implements Iterator<History> {
     private final DataInputStream in;
     private final long revision;
     private final long compactRevision;
+    private final boolean keepsPast;
     final List<KeyVersion> logged = new ArrayList<>();
     long footprint;
     private byte[] previousKey;
     private History next;
 
-    KeyReader(DataInputStream in, long revision, long compactRevision) throws IOException {
+    KeyReader(DataInputStream in, long revision, long compactRevision, boolean keepsPast)
+        throws IOException {
+      this.keepsPast = keepsPast;
       this.in = in;
       this.revision = revision;
       this.compactRevision = compactRevision;
@@ -172,10 +194,10 @@ final class StateCodec {
           throw new IOException("not a key-value store: revisions out of order");
         }
         footprint += version.footprint();
-        if (version.modRevision() >= compactRevision) {
+        if (keepsPast && version.modRevision() >= compactRevision) {
           logged.add(version);
         }
-        history = History.of(version, history);
+        history = keepsPast ? History.of(version, history) : version;
       }
       return history;
     }

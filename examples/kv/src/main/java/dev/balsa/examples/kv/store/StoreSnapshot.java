@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.store;
 
+import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.List;
@@ -16,5 +17,15 @@ public record StoreSnapshot(State state, List<Lease> leases) {
   public void writeTo(DataOutputStream out) throws IOException {
     Leases.write(leases, out);
     state.writeTo(out);
+  }
+
+  /**
+   * Copies what {@link #writeTo} has written, and compacts it at a later revision. The keys need
+   * not fit in memory.
+   */
+  public static void copyCompactedAt(long laterRevision, DataInputStream in, DataOutputStream out)
+      throws IOException {
+    Leases.write(Leases.read(in), out);
+    StateCodec.copyCompactedAt(laterRevision, in, out);
   }
 }

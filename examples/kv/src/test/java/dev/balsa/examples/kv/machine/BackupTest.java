@@ -7,16 +7,21 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import dev.balsa.examples.kv.proto.AlarmRequest;
 import dev.balsa.examples.kv.proto.AlarmType;
+import dev.balsa.examples.kv.proto.DeleteRangeRequest;
 import dev.balsa.examples.kv.proto.LeaseGrantRequest;
 import dev.balsa.examples.kv.proto.Member;
 import dev.balsa.examples.kv.proto.PutRequest;
+import dev.balsa.examples.kv.store.StoreSnapshot;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class BackupTest {
   private final KvMachine machine = new KvMachine(MachineListener.NONE);
@@ -111,5 +116,20 @@ class BackupTest {
     assertThatThrownBy(
             () -> Backup.read(new ByteArrayInputStream(file), OutputStream.nullOutputStream()))
         .isInstanceOf(IOException.class);
+  }
+
+  @Test
+  void aStreamedBumpHasTheBytesOfOneMadeInMemory(@TempDir Path directory) throws IOException {
+    apply(Command.of(DeleteRangeRequest.newBuilder().setKey(put("a", "").getKey()).build()));
+    Path file = Files.write(directory.resolve("backup"), save());
+    MachineSnapshot saved = Backup.load(file);
+    StoreSnapshot bumped =
+        new StoreSnapshot(saved.contents().state().compactedAt(99), saved.contents().leases());
+    ByteArrayOutputStream expected = new ByteArrayOutputStream();
+    new MachineSnapshot(saved.notes(), bumped).writeTo(expected);
+
+    ByteArrayOutputStream streamed = new ByteArrayOutputStream();
+    Backup.copyCompactedAt(99, file, streamed);
+    assertThat(streamed.toByteArray()).isEqualTo(expected.toByteArray());
   }
 }
