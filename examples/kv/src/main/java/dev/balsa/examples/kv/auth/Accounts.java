@@ -109,7 +109,10 @@ public final class Accounts {
   }
 
   private Permissions allOf(String user) {
-    Permissions all = new Permissions();
+    Permissions all = new Permissions(users.get(user).getRolesList().contains(ROOT));
+    if (all.isRoot()) {
+      return all;
+    }
     for (String role : users.get(user).getRolesList()) {
       for (Permission each : roles.get(role).getKeyPermissionList()) {
         KeyRange keys = KeyRange.of(each.getKey().toByteArray(), each.getRangeEnd().toByteArray());

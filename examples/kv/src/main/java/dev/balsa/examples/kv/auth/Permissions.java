@@ -4,13 +4,22 @@ package dev.balsa.examples.kv.auth;
 import dev.balsa.examples.kv.proto.Permission;
 import dev.balsa.examples.kv.store.KeyRange;
 import dev.balsa.examples.kv.store.KeyRanges;
+import dev.balsa.examples.kv.store.Leases;
 
 /** What a user may do with keys, by all roles together. Not changed any more once it is used. */
 public final class Permissions {
   private final KeyRanges readable = new KeyRanges();
   private final KeyRanges writable = new KeyRanges();
+  private final boolean isRoot;
 
-  Permissions() {}
+  Permissions(boolean isRoot) {
+    this.isRoot = isRoot;
+  }
+
+  /** Whether the user has the role root, which needs no permissions. */
+  public boolean isRoot() {
+    return isRoot;
+  }
 
   void add(Permission.Type type, KeyRange keys) {
     switch (type) {
@@ -33,5 +42,15 @@ public final class Permissions {
   /** Whether all of these keys may be written and deleted. */
   public boolean mayWrite(KeyRange keys) {
     return writable.covers(keys);
+  }
+
+  /** Whether all keys of this lease may be read. */
+  public boolean mayReadLease(long id, Leases leases) {
+    return readable.coversAll(from -> leases.ceilingKey(id, from));
+  }
+
+  /** Whether all keys of this lease may be written and deleted. */
+  public boolean mayWriteLease(long id, Leases leases) {
+    return writable.coversAll(from -> leases.ceilingKey(id, from));
   }
 }

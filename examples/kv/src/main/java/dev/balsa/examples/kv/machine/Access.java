@@ -50,9 +50,8 @@ public final class Access {
     if (user == null || user.getSince() != caller.since()) {
       throw new RequestException(KvError.INVALID_TOKEN);
     }
-    return user.getRolesList().contains(Accounts.ROOT)
-        ? FULL
-        : new Access(accounts.permissions(caller.name()));
+    Permissions permissions = accounts.permissions(caller.name());
+    return permissions.isRoot() ? FULL : new Access(permissions);
   }
 
   private static void require(boolean isPermitted) throws RequestException {
@@ -111,20 +110,12 @@ public final class Access {
 
   /** Makes sure that all keys of a lease may be written: they go with it. */
   public void checkLease(long id, Leases leases) throws RequestException {
-    if (!isFull()) {
-      for (byte[] key : leases.keys(id)) {
-        checkWrite(KeyRange.single(key), false);
-      }
-    }
+    require(isFull() || permissions.mayWriteLease(id, leases));
   }
 
   /** Makes sure that all keys of a lease may be read. */
   public void checkReadLease(long id, Leases leases) throws RequestException {
-    if (!isFull()) {
-      for (byte[] key : leases.keys(id)) {
-        checkRead(KeyRange.single(key));
-      }
-    }
+    require(isFull() || permissions.mayReadLease(id, leases));
   }
 
   /** Makes sure that each of these keys may be read. */

@@ -32,6 +32,10 @@ public final class RangeQuery {
     if (request.getCountOnly()) {
       return new Result.Range(state.revision(), List.of(), false, count, false);
     }
+    if (revision == state.revision() && asksForLastKeys(request) && request.getLimit() < count) {
+      // One more than the limit shows that there are more.
+      range = state.tail(range, request.getLimit() + 1);
+    }
     List<KeyVersion> found = collect(request, state, range, revision);
     sort(request, found);
     boolean more = request.getLimit() > 0 && found.size() > request.getLimit();
@@ -69,6 +73,13 @@ public final class RangeQuery {
     boolean isCut =
         newest && request.getLimit() > 0 && needsNoSort(request) && !isFiltered(request);
     return isCut ? Math.min(count, request.getLimit()) : count;
+  }
+
+  private static boolean asksForLastKeys(RangeRequest request) {
+    return request.getLimit() > 0
+        && request.getSortTarget() == SortTarget.KEY
+        && request.getSortOrder() == SortOrder.DESCEND
+        && !isFiltered(request);
   }
 
   private static Result.Range single(RangeRequest request, State state, long revision) {

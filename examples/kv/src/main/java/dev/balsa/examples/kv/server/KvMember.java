@@ -322,7 +322,7 @@ public final class KvMember implements AutoCloseable {
     Lessor lessor =
         new Lessor(
             parts.leaseClock,
-            id -> parts.machine.leases().keys(id).size(),
+            id -> parts.machine.leases().keyCount(id),
             () -> context.replica().status().role() == RoleType.LEADER,
             command -> context.replica().propose(command));
     timer.every(LEASE_TICK_MILLIS, lessor::tick);

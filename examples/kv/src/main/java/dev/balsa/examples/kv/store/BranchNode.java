@@ -134,13 +134,24 @@ final class BranchNode extends Node {
   }
 
   @Override
-  boolean scan(byte[] from, byte[] to, Predicate<History> visitor) {
+  byte[] liveKey(long rank) {
+    int i = 0;
+    long left = rank;
+    for (; left >= children[i].live; i++) {
+      left -= children[i].live;
+    }
+    return children[i].liveKey(left);
+  }
+
+  @Override
+  boolean scan(byte[] from, byte[] to, boolean liveOnly, Predicate<History> visitor) {
     int first = from == null ? 0 : childFor(from);
     for (int i = first; i < size; i++) {
       if (i > first && to != null && Arrays.compareUnsigned(separators[i], to) >= 0) {
         return false;
       }
-      if (!children[i].scan(i == first ? from : null, to, visitor)) {
+      boolean isSkipped = liveOnly && children[i].live == 0;
+      if (!isSkipped && !children[i].scan(i == first ? from : null, to, liveOnly, visitor)) {
         return false;
       }
     }

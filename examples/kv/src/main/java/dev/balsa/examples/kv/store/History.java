@@ -7,11 +7,20 @@ package dev.balsa.examples.kv.store;
  * <p>The links are cells of their own and not a field of {@link KeyVersion}: the revision log holds
  * versions too, and would keep every older one alive through them. The oldest version needs no link
  * and ends the list itself, so a key with one version has no cell.
+ *
+ * <p>Half of the cells also have a shortcut over 3, 7, 15, ... versions (a skew-binary list), so
+ * that a write takes constant time and finding a past version takes logarithmic time.
  */
 abstract class History {
   /** This version before {@code older}, which is null if there is none. */
   static History of(KeyVersion newest, History older) {
-    return older == null ? newest : new Cell(newest, older);
+    if (older == null) {
+      return newest;
+    }
+    History next = older.shortcut();
+    return next != null && next.span() == older.span()
+        ? new ShortcutCell(newest, older, next.shortcut(), 1 + 2 * older.span())
+        : new Cell(newest, older);
   }
 
   abstract KeyVersion newest();
@@ -19,14 +28,23 @@ abstract class History {
   /** The rest, null if there is none. */
   abstract History older();
 
+  /** The rest without the newest {@link #span} versions, null if there is none. */
+  History shortcut() {
+    return older();
+  }
+
+  int span() {
+    return 1;
+  }
+
   /** The version that was in force at {@code revision}: perhaps a tombstone, or null for none. */
   KeyVersion at(long revision) {
-    for (History cell = this; cell != null; cell = cell.older()) {
-      if (cell.newest().modRevision() <= revision) {
-        return cell.newest();
-      }
+    History cell = this;
+    while (cell != null && cell.newest().modRevision() > revision) {
+      History far = cell.shortcut();
+      cell = far != null && far.newest().modRevision() > revision ? far : cell.older();
     }
-    return null;
+    return cell == null ? null : cell.newest();
   }
 
   /**
@@ -72,7 +90,7 @@ abstract class History {
     return bytes;
   }
 
-  private static final class Cell extends History {
+  private static class Cell extends History {
     private final KeyVersion newest;
     private final History older;
 
@@ -89,6 +107,27 @@ abstract class History {
     @Override
     History older() {
       return older;
+    }
+  }
+
+  private static final class ShortcutCell extends Cell {
+    private final History shortcut;
+    private final int span;
+
+    ShortcutCell(KeyVersion newest, History older, History shortcut, int span) {
+      super(newest, older);
+      this.shortcut = shortcut;
+      this.span = span;
+    }
+
+    @Override
+    History shortcut() {
+      return shortcut;
+    }
+
+    @Override
+    int span() {
+      return span;
     }
   }
 }

@@ -5,16 +5,17 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 
 /**
- * A set of keys, as ranges. Those that overlap are kept as one, so that it takes no more than a
- * look at one of them to know whether a key is there.
+ * A set of keys, as ranges. Those that overlap or adjoin are kept as one, so that it takes no more
+ * than a look at one of them to know whether a key is there.
  */
 public final class KeyRanges {
   /** A range without an end goes further than all others. */
   private static final Comparator<byte[]> BY_END = Comparator.nullsLast(Arrays::compareUnsigned);
 
-  /** By their first keys. Invariant: none is empty, and no two overlap. */
+  /** By their first keys. Invariant: none is empty, and no two overlap or adjoin. */
   private final TreeMap<byte[], KeyRange> ranges = new TreeMap<>(Arrays::compareUnsigned);
 
   public void add(KeyRange range) {
@@ -22,7 +23,7 @@ public final class KeyRanges {
       return;
     }
     KeyRange all = range;
-    for (KeyRange other = overlapping(all); other != null; other = overlapping(all)) {
+    for (KeyRange other = touching(all); other != null; other = touching(all)) {
       ranges.remove(other.from());
       all =
           new KeyRange(
@@ -30,6 +31,15 @@ public final class KeyRanges {
               BY_END.compare(other.to(), all.to()) > 0 ? other.to() : all.to());
     }
     ranges.put(all.from(), all);
+  }
+
+  /** One of the ranges that overlap or adjoin this one, null if there is none. */
+  private KeyRange touching(KeyRange range) {
+    Map.Entry<byte[], KeyRange> last =
+        range.to() == null ? ranges.lastEntry() : ranges.floorEntry(range.to());
+    return last != null && BY_END.compare(range.from(), last.getValue().to()) <= 0
+        ? last.getValue()
+        : null;
   }
 
   /** One of the ranges that have keys in common with this one, null if there is none. */
@@ -42,19 +52,32 @@ public final class KeyRanges {
         : null;
   }
 
-  /** Whether they have all keys of this range, which is not empty; be it in several that adjoin. */
+  /** Whether they have all keys of this range, which is not empty. */
   public boolean covers(KeyRange range) {
-    byte[] from = range.from();
-    while (true) {
-      Map.Entry<byte[], KeyRange> next = ranges.floorEntry(from);
-      if (next == null || BY_END.compare(next.getValue().to(), from) <= 0) {
+    KeyRange around = containing(range.from());
+    return around != null && BY_END.compare(around.to(), range.to()) >= 0;
+  }
+
+  /**
+   * Whether they have all keys of a sorted set. Looks at one key for each range that has any.
+   *
+   * @param ceiling returns the set's lowest key that is at least the given one, null for none
+   */
+  public boolean coversAll(UnaryOperator<byte[]> ceiling) {
+    byte[] key = ceiling.apply(new byte[0]);
+    while (key != null) {
+      KeyRange around = containing(key);
+      if (around == null) {
         return false;
       }
-      if (BY_END.compare(next.getValue().to(), range.to()) >= 0) {
-        return true;
-      }
-      from = next.getValue().to();
+      key = around.to() == null ? null : ceiling.apply(around.to());
     }
+    return true;
+  }
+
+  private KeyRange containing(byte[] key) {
+    Map.Entry<byte[], KeyRange> last = ranges.floorEntry(key);
+    return last != null && last.getValue().contains(key) ? last.getValue() : null;
   }
 
   /** Whether they have a key in common. */

@@ -38,8 +38,23 @@ final class KeyTree {
   /** Shows the histories in this range, ascending by key, until {@code visitor} returns false. */
   void scan(KeyRange range, Predicate<History> visitor) {
     if (!range.isEmpty()) {
-      root.scan(range.from(), range.to(), visitor);
+      root.scan(range.from(), range.to(), /* liveOnly= */ false, visitor);
     }
+  }
+
+  /** As {@link #scan}, but skips the keys that are deleted in their newest version. */
+  void scanLive(KeyRange range, Predicate<History> visitor) {
+    if (!range.isEmpty()) {
+      root.scan(range.from(), range.to(), /* liveOnly= */ true, visitor);
+    }
+  }
+
+  /** The end of this range that has its last {@code count} live keys, which is at least 1. */
+  KeyRange tail(KeyRange range, long count) {
+    long surplus = countLive(range) - count;
+    return surplus <= 0
+        ? range
+        : new KeyRange(root.liveKey(root.liveBelow(range.from()) + surplus), range.to());
   }
 
   /** How many keys of this range exist in their newest version. */

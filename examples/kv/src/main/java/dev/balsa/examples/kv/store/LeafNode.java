@@ -127,18 +127,27 @@ final class LeafNode extends Node {
   }
 
   @Override
-  boolean scan(byte[] from, byte[] to, Predicate<History> visitor) {
+  boolean scan(byte[] from, byte[] to, boolean liveOnly, Predicate<History> visitor) {
     int i = from == null ? 0 : find(from);
     i = i >= 0 ? i : -i - 1;
     for (; i < size; i++) {
       if (to != null && Arrays.compareUnsigned(keys[i], to) >= 0) {
         return false;
       }
-      if (!visitor.test(histories[i])) {
+      if ((!liveOnly || liveAt(i) > 0) && !visitor.test(histories[i])) {
         return false;
       }
     }
     return true;
+  }
+
+  @Override
+  byte[] liveKey(long rank) {
+    int i = 0;
+    for (long left = rank; left >= liveAt(i); i++) {
+      left -= liveAt(i);
+    }
+    return keys[i];
   }
 
   private int liveAt(int i) {

@@ -7,8 +7,8 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -26,7 +26,7 @@ public final class Leases {
 
   /** A lease and its keys, in order, so that everybody deletes them in the same one. */
   private static final class Entry {
-    private final SortedSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
+    private final NavigableSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
     private Lease lease;
 
     Entry(Lease lease) {
@@ -62,6 +62,18 @@ public final class Leases {
   public synchronized List<byte[]> keys(long id) {
     Entry entry = entries.get(id);
     return entry == null ? List.of() : List.copyOf(entry.keys);
+  }
+
+  /** How many keys a lease has; 0 if there is no such lease. */
+  public synchronized int keyCount(long id) {
+    Entry entry = entries.get(id);
+    return entry == null ? 0 : entry.keys.size();
+  }
+
+  /** The lowest key of a lease that is at least {@code from}, null if there is none. */
+  public synchronized byte[] ceilingKey(long id, byte[] from) {
+    Entry entry = entries.get(id);
+    return entry == null ? null : entry.keys.ceiling(from);
   }
 
   /** Adds a lease, whose id must be new. */

@@ -69,7 +69,13 @@ abstract sealed class Node permits LeafNode, BranchNode {
    * Shows what lies from {@code from} (null: from the first) to before {@code to} (null: to the
    * last).
    *
+   * @param liveOnly whether to skip deleted keys; a subtree without live keys is then not entered
    * @return whether to go on
    */
-  abstract boolean scan(byte[] from, byte[] to, Predicate<History> visitor);
+  abstract boolean scan(byte[] from, byte[] to, boolean liveOnly, Predicate<History> visitor);
+
+  /**
+   * The live key that has {@code rank} live keys before it; the rank is less than {@link #live}.
+   */
+  abstract byte[] liveKey(long rank);
 }

@@ -5,6 +5,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.function.Predicate;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
@@ -95,12 +96,47 @@ public final class State {
 
   /** Shows the keys that existed at {@code revision}, in order, until the visitor returns false. */
   public void scan(KeyRange range, long revision, Predicate<KeyVersion> visitor) {
+    if (revision == this.revision) {
+      tree.scanLive(range, history -> visitor.test(history.newest()));
+      return;
+    }
     tree.scan(
         range,
         history -> {
           KeyVersion version = live(history, revision);
           return version == null || visitor.test(version);
         });
+  }
+
+  /** The end of a range that has its last {@code count} current keys, which is at least 1. */
+  public KeyRange tail(KeyRange range, long count) {
+    return tree.tail(range, count);
+  }
+
+  /**
+   * Finds the writes to a range in the histories of its keys, without reading the log.
+   *
+   * @param from the first revision, which must be above the compact revision
+   * @param found receives the writes in the order of the log
+   * @return how many keys and versions it visited. If that exceeds {@code maxSteps}, the search was
+   *     abandoned and {@code found} is incomplete
+   */
+  public int findWrites(KeyRange range, long from, int maxSteps, List<KeyVersion> found) {
+    int[] steps = {0};
+    tree.scan(
+        range,
+        history -> {
+          History cell = history;
+          while (++steps[0] <= maxSteps && cell != null && cell.newest().modRevision() >= from) {
+            found.add(cell.newest());
+            cell = cell.older();
+          }
+          return steps[0] <= maxSteps;
+        });
+    if (steps[0] <= maxSteps) {
+      found.sort(StateCodec.LOG_ORDER);
+    }
+    return steps[0];
   }
 
   /**

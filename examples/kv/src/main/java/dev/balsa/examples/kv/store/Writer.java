@@ -125,15 +125,7 @@ public final class Writer {
   /** Deletes the keys of a range. Returns what they were, in order. */
   public List<KeyVersion> delete(KeyRange range) {
     List<KeyVersion> deleted = new ArrayList<>();
-    tree.peek()
-        .scan(
-            range,
-            history -> {
-              if (!history.newest().isTombstone()) {
-                deleted.add(history.newest());
-              }
-              return true;
-            });
+    tree.peek().scanLive(range, history -> deleted.add(history.newest()));
     deleted.forEach(version -> putTombstone(version.key()));
     return deleted;
   }

@@ -10,6 +10,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.IntFunction;
 
 /** The watchers with one filter. What they are to be told is put together once for all of them. */
 final class WatchGroup {
@@ -80,23 +81,36 @@ final class WatchGroup {
 
   private Piece find(long from, State state) {
     RevisionLog log = state.log();
-    Cut found = new Cut(state, filter.previous());
     int start = log.positionOf(from);
-    int position = start;
-    long revision = from;
-    while (position < log.size()) {
-      KeyVersion write = log.get(position);
-      boolean isEnough = found.isFull() || position - start >= MAX_LOOKED_AT;
+    int steps = 0;
+    // Without this, each watcher of a quiet key would read the writes to all other keys. At the
+    // compact revision itself, the histories may lack a write that the log still has.
+    if (from > state.compactRevision()) {
+      int maxSteps = Math.min(log.size() - start, MAX_LOOKED_AT);
+      List<KeyVersion> own = new ArrayList<>();
+      steps = state.findWrites(filter.range(), from, maxSteps, own);
+      if (steps <= maxSteps) {
+        return cutPiece(own::get, own.size(), state, steps);
+      }
+    }
+    return cutPiece(i -> log.get(start + i), log.size() - start, state, steps);
+  }
+
+  /** The first piece of {@code count} writes that took {@code steps} to find. */
+  private Piece cutPiece(IntFunction<KeyVersion> writes, int count, State state, int steps) {
+    Cut found = new Cut(state, filter.previous());
+    long revision = 0;
+    for (int i = 0; i < count; i++) {
+      KeyVersion write = writes.apply(i);
+      boolean isEnough = found.isFull() || i >= MAX_LOOKED_AT;
       if (isEnough && write.modRevision() != revision) {
-        return new Piece(
-            found.isEmpty() ? null : found.take(), write.modRevision(), position - start);
+        return new Piece(found.isEmpty() ? null : found.take(), write.modRevision(), steps + i);
       }
       revision = write.modRevision();
       if (filter.admits(write)) {
         found.add(write);
       }
-      position++;
     }
-    return new Piece(found.isEmpty() ? null : found.take(), state.revision() + 1, position - start);
+    return new Piece(found.isEmpty() ? null : found.take(), state.revision() + 1, steps + count);
   }
 }

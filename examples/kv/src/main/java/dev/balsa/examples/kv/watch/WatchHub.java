@@ -4,7 +4,6 @@ package dev.balsa.examples.kv.watch;
 import dev.balsa.examples.kv.store.KeyVersion;
 import dev.balsa.examples.kv.store.RevisionLog;
 import dev.balsa.examples.kv.store.State;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -78,8 +77,11 @@ public final class WatchHub {
           Comparator.comparingLong((Watcher watcher) -> watcher.next)
               .thenComparingLong(watcher -> watcher.sequence));
 
-  /** In the order of their turns. */
-  private final Set<Watcher> behind = new LinkedHashSet<>();
+  /**
+   * The streams with watchers that are behind, in the order in which they are served. A stream that
+   * is not ready costs one step, and one with many watchers cannot starve the others.
+   */
+  private final Set<WatchStream> behind = new LinkedHashSet<>();
 
   // For whoever asks how it does.
   private volatile int behindCount;
@@ -195,7 +197,7 @@ public final class WatchHub {
     boolean isMore = serveBehind();
     tellProgress();
     closeThoseDone();
-    behindCount = behind.size();
+    behindCount = behind.stream().mapToInt(stream -> stream.behind.size()).sum();
     streamCount = streams.size();
     watcherCount = (int) (createdWatchers - endedWatchers);
     if (isMore) {
@@ -290,55 +292,71 @@ public final class WatchHub {
   }
 
   private void fallBehind(Watcher watcher, long next) {
-    watcher.group.upToDate.remove(watcher);
-    watcher.isUpToDate = false;
+    leaveUpToDate(watcher);
     watcher.next = next;
-    behind.add(watcher);
+    enqueue(watcher);
+  }
+
+  private void leaveUpToDate(Watcher watcher) {
+    watcher.isUpToDate = false;
+    if (watcher.group.upToDate.remove(watcher)) {
+      watcher.stream.upToDateWatchers--;
+    }
+  }
+
+  private void enqueue(Watcher watcher) {
+    watcher.stream.behind.add(watcher);
+    behind.add(watcher.stream);
   }
 
   /** Returns whether there is more that could be told at once. */
   private boolean serveBehind() {
     while (!ahead.isEmpty() && ahead.first().next <= seen.revision() + 1) {
-      behind.add(ahead.pollFirst());
+      Watcher due = ahead.pollFirst();
+      if (due.next > seen.revision()) {
+        catchUp(due);
+      } else {
+        enqueue(due);
+      }
     }
     if (behind.isEmpty()) {
       return false;
     }
-    ArrayDeque<Watcher> turns = new ArrayDeque<>(behind);
     Set<WatchGroup> read = new LinkedHashSet<>();
     int budget = MAX_LOOKED_AT;
     boolean isMore = false;
-    while (budget > 0 && !turns.isEmpty()) {
-      Watcher watcher = turns.poll();
-      if (watcher.next > seen.revision()) {
-        catchUpIfDue(watcher);
-      } else if (behind.contains(watcher) && hasRoom(watcher)) {
-        behind.remove(watcher);
-        budget -= 1 + serve(watcher);
-        read.add(watcher.group);
-        isMore |= behind.contains(watcher) && watcher.awaitedBytes == 0;
+    for (int streamsLeft = behind.size(); streamsLeft > 0 && budget > 0; streamsLeft--) {
+      WatchStream stream = removeFirst(behind);
+      int left = stream.behind.size();
+      // A stream that fails loses all its watchers at once.
+      for (; left > 0 && budget > 0 && !stream.isClosed && stream.sink.isReady(); left--) {
+        Watcher watcher = removeFirst(stream.behind);
+        if (watcher.awaitedBytes == 0 || stream.sink.tryReserve(() -> watcher.awaitedBytes)) {
+          budget -= 1 + serve(watcher);
+          read.add(watcher.group);
+          isMore |= stream.behind.contains(watcher) && watcher.awaitedBytes == 0;
+        } else {
+          enqueue(watcher);
+        }
+      }
+      if (!stream.behind.isEmpty()) {
+        behind.add(stream);
       }
     }
     read.forEach(WatchGroup::forgetPieces);
-    return isMore || !turns.isEmpty();
+    return isMore || budget <= 0;
   }
 
-  private static boolean hasRoom(Watcher watcher) {
-    WatchSink sink = watcher.stream.sink;
-    return sink.isReady()
-        && (watcher.awaitedBytes == 0 || sink.tryReserve(() -> watcher.awaitedBytes));
-  }
-
-  /** One that begins in the future is up to date when that is what comes next. */
-  private void catchUpIfDue(Watcher watcher) {
-    if (watcher.next == seen.revision() + 1 && behind.remove(watcher)) {
-      catchUp(watcher);
-    }
+  private static <T> T removeFirst(Set<T> queue) {
+    T first = queue.iterator().next();
+    queue.remove(first);
+    return first;
   }
 
   private void catchUp(Watcher watcher) {
     watcher.isUpToDate = true;
     watcher.group.upToDate.add(watcher);
+    watcher.stream.upToDateWatchers++;
   }
 
   /** Serves one that was taken out of those who are behind. Returns how many writes that took. */
@@ -357,7 +375,7 @@ public final class WatchHub {
     int work = piece.lookedAt() + (batch == null ? 0 : (int) (batch.size() / BYTES_PER_WRITE));
     if (batch != null && !watcher.stream.sink.tryReserve(batch::size)) {
       watcher.awaitedBytes = batch.size();
-      behind.add(watcher);
+      enqueue(watcher);
       return work;
     }
     watcher.awaitedBytes = 0;
@@ -365,7 +383,7 @@ public final class WatchHub {
     if (watcher.next > seen.revision()) {
       catchUp(watcher);
     } else {
-      behind.add(watcher);
+      enqueue(watcher);
     }
     if (batch != null) {
       guard(watcher.stream, () -> maybeTell(watcher, batch));
@@ -409,7 +427,7 @@ public final class WatchHub {
     } else {
       // There is no revision before the first; but what was compacted is asked for all the same.
       watcher.next = start < 0 ? 0 : start;
-      behind.add(watcher);
+      enqueue(watcher);
     }
     if (creation.wantsProgress()) {
       progress.add(watcher, nanos.getAsLong());
@@ -466,15 +484,14 @@ public final class WatchHub {
       return;
     }
     watcher.isEnded = true;
-    watcher.isUpToDate = false;
-    behind.remove(watcher);
+    leaveUpToDate(watcher);
+    watcher.stream.behind.remove(watcher);
     ahead.remove(watcher);
     progress.remove(watcher);
     endedWatchers++;
     watcher.stream.liveWatchers--;
     maybeDone.add(watcher.stream);
     WatchGroup group = watcher.group;
-    group.upToDate.remove(watcher);
     group.size--;
     if (group.size == 0) {
       groups.remove(group.filter);

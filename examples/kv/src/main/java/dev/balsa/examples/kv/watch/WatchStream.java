@@ -2,7 +2,9 @@
 package dev.balsa.examples.kv.watch;
 
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * The watchers of one client's stream.
@@ -19,15 +21,18 @@ public final class WatchStream {
   /** How many of them have not ended. */
   int liveWatchers;
 
+  /** How many of them are up to date. One that starts at a future revision is not. */
+  int upToDateWatchers;
+
+  /** Those that are behind, in the order in which they are served. */
+  final Set<Watcher> behind = new LinkedHashSet<>();
+
   /** Null unless the stream is to be closed once it has no live watcher; runs after that. */
   Runnable onDone;
 
   boolean isClosed;
   private final WatchHub hub;
   private long nextId;
-
-  /** The watcher that last made {@link #hasHeardAll} false, or null. */
-  private Watcher unsynced;
 
   WatchStream(WatchHub hub, WatchSink sink) {
     this.hub = hub;
@@ -83,11 +88,6 @@ public final class WatchStream {
 
   /** Whether each of its watchers was told all that it wants up to now. */
   boolean hasHeardAll() {
-    // A pending progress request asks in every turn, which must not scan the idle watchers.
-    if (unsynced == null || unsynced.hasHeardAll()) {
-      unsynced =
-          watchers.values().stream().filter(each -> !each.hasHeardAll()).findAny().orElse(null);
-    }
-    return unsynced == null;
+    return upToDateWatchers == liveWatchers;
   }
 }

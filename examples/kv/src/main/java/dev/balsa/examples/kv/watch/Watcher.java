@@ -40,14 +40,6 @@ final class Watcher {
     this.creation = creation;
   }
 
-  /**
-   * Whether it has been told all that it wants up to now. One that begins later has not: its client
-   * knows of more than this member does, and would take a step back.
-   */
-  boolean hasHeardAll() {
-    return isUpToDate || isEnded;
-  }
-
   void tell(long revision, EventBatch batch) {
     wasTold = true;
     stream.sink.events(id, revision, batch, creation.mayFragment());

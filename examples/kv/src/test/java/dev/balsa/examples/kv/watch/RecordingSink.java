@@ -18,6 +18,7 @@ final class RecordingSink implements WatchSink {
   final List<Said> said = new ArrayList<>();
   int room = Integer.MAX_VALUE;
   boolean mayHear = true;
+  int readinessChecks;
   boolean breaks;
   boolean hasFailed;
 
@@ -36,6 +37,7 @@ final class RecordingSink implements WatchSink {
 
   @Override
   public boolean isReady() {
+    readinessChecks++;
     return room > 0;
   }
 

@@ -470,4 +470,39 @@ class WatchHubTest {
     assertThat(toldTo(2)).containsExactly("P a3@3", "P a4@4").isEqualTo(toldTo(4));
     assertThat(toldTo(3)).isEmpty();
   }
+
+  @Test
+  void watchersOfQuietKeysReplayWithoutReadingTheWholeLog() {
+    put("1", "b", "a");
+    for (int i = 0; i < 10_000; i++) {
+      put("1", "busy");
+    }
+    delete("a");
+    for (int i = 0; i < 100; i++) {
+      stream.create(creation("a", 1));
+    }
+    hub.turn();
+    assertThat(toldTo(99)).containsExactly("P a@2", "D a@10003 was 1");
+  }
+
+  @Test
+  void aStalledStreamCostsOneStepAndItsReplayStarvesNoOtherStream() {
+    for (int i = 0; i < 5_000; i++) {
+      put("1", "a");
+    }
+    sink.room = 0;
+    for (int i = 0; i < 100; i++) {
+      stream.create(creation("a", 1));
+    }
+    hub.turn();
+    assertThat(sink.readinessChecks).isOne();
+
+    sink.room = Integer.MAX_VALUE;
+    RecordingSink other = new RecordingSink();
+    hub.open(other).create(creation("a", 5_001));
+    hub.turn();
+    hub.turn();
+    assertThat(other.lines()).contains("events 0 @5001");
+    assertThat(hub.behindCount()).isEqualTo(100);
+  }
 }
