@@ -341,14 +341,19 @@ public final class Wal implements LogEngine {
   public Submission reclaim(boolean releaseUnused) throws IOException {
     guard.requireWritable();
     requireIdle();
-    snapshots.removeLeftovers();
-    spares.pin(true);
-    underWay = progress.beginReclaim();
-    spares.pin(underWay);
-    if (!underWay && releaseUnused) {
-      spares.releaseSurplus();
+    if (snapshots.removeLeftover()) {
+      // An empty slice, so that the host lets writes pass and calls again.
+      return submit(List.of());
     }
+    spares.pin(true);
+    underWay = progress.beginReclaim(releaseUnused);
+    spares.pin(underWay);
     return underWay ? submission : null;
+  }
+
+  @Override
+  public boolean hasReclaimWork() {
+    return segments.canRemoveOldest(usage, spares, config);
   }
 
   @Override
@@ -439,6 +444,8 @@ public final class Wal implements LogEngine {
   }
 
   void finish(Submission submission) throws IOException {
+    // A host on the pure core never calls reclaim, so nothing may be left for it.
+    progress.liftRemovalLimit();
     boolean done = false;
     while (!done) {
       done = submission.advance();
@@ -456,7 +463,8 @@ public final class Wal implements LogEngine {
    * {@inheritDoc}
    *
    * <p>A step is one write to a file, one sync, or one change in the directory. A write that needs
-   * a segment waits for room if none was made ahead and none can be made.
+   * a segment waits for room if none was made ahead and none can be made. It deletes at most two
+   * segments unless space is low, and leaves the others to {@link #reclaim} and later writes.
    */
   @Override
   public Submission submit(List<GroupWrite> writes) throws IOException {

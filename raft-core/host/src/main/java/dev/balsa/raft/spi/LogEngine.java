@@ -227,6 +227,14 @@ public interface LogEngine extends AutoCloseable {
   }
 
   /**
+   * Whether files that are no longer needed wait for {@link #reclaim}; false by default. The host
+   * asks when it starts, and on the writing thread after each submission.
+   */
+  default boolean hasReclaimWork() {
+    return false;
+  }
+
+  /**
    * This group's entries whose term and index are known and whose data is corrupt, ascending. Only
    * an engine {@linkplain LogDirectory#withRepair opened for repair} has any. Its {@link #read}
    * marks what it finds, ends before a marked entry, and throws {@link CorruptDataException} if

@@ -30,6 +30,9 @@ import org.slf4j.LoggerFactory;
 public final class WriteProgress {
   private static final Logger LOG = LoggerFactory.getLogger(WriteProgress.class);
 
+  /** Commands wait behind each deletion, which took 90 ms for 64 MiB on ext4 with discard. */
+  private static final int MAX_REMOVALS = 2;
+
   private final WalConfig config;
   private final Groups groups;
   private final GroupRecords records;
@@ -43,6 +46,7 @@ public final class WriteProgress {
 
   private List<GroupWrite> writes = List.of();
   private int planned;
+  private int removalsLeft;
   private boolean syncs;
   private boolean flushed = true;
   private long bytesBefore;
@@ -87,6 +91,7 @@ public final class WriteProgress {
   public void begin(List<GroupWrite> newWrites) {
     writes = newWrites;
     planned = 0;
+    removalsLeft = MAX_REMOVALS;
     syncs = false;
     flushed = false;
     noRoom = null;
@@ -121,11 +126,27 @@ public final class WriteProgress {
     }
   }
 
-  /** Begins a write that only copies entries out of the oldest segment; false if none is needed. */
-  public boolean beginReclaim() {
+  /** Lets the current write remove every segment that is no longer needed. */
+  public void liftRemovalLimit() {
+    removalsLeft = Integer.MAX_VALUE;
+  }
+
+  /**
+   * Begins to remove segments, or else to copy entries out of the oldest, or else to delete a spare
+   * file; false if none of that is needed.
+   */
+  public boolean beginReclaim(boolean releaseUnused) {
+    if (segments.canRemoveOldest(usage, spares, config)) {
+      // The write that freed them was synced. This slice writes nothing, so it needs no space.
+      begin(List.of());
+      syncs = true;
+      flushed = true;
+      return true;
+    }
     boolean rolls = mover.mustRoll();
     if (!rolls && !mover.mayRepair() && !mover.mayReclaim()) {
-      return false;
+      syncs = false;
+      return releaseUnused && spares.planRelease(io);
     }
     begin(List.of());
     isReclaim = true;
@@ -213,7 +234,10 @@ public final class WriteProgress {
     if (syncs) {
       // Only now: what makes a segment needless is durable.
       mover.onDurable();
-      segments.planRemoval(usage, io, spares, config);
+      if (segments.canRemoveOldest(usage, spares, config)
+          && (removalsLeft-- > 0 || spares.isLow() || spares.isFull())) {
+        segments.planRemoval(usage, io, spares, config);
+      }
     }
   }
 }

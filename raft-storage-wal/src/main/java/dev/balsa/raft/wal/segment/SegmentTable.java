@@ -71,25 +71,22 @@ public final class SegmentTable {
     return byPosition.size();
   }
 
+  /** Whether no entry is read from the oldest segment, and it is not the last. */
+  public boolean canRemoveOldest(SegmentUsage usage, Spares spares, WalConfig config) {
+    return byPosition.size() > 1
+        && usage.neededEntries(oldest().header()) == 0
+        && !isSecondCopy(oldest(), usage, spares, config);
+  }
+
   /**
-   * Plans to let go of the oldest segment if no entry is read from it; never of the last. To be
-   * called again when that is done.
+   * Plans to remove the oldest segment, which {@link #canRemoveOldest} has allowed.
    *
    * <p>Oldest first, and each durable before the next. Were two removals to reach the disk the
    * other way round, a crash between them would leave a gap, and recovery must refuse a gap.
    */
   public void planRemoval(SegmentUsage usage, IoQueue io, Spares spares, WalConfig config) {
-    if (byPosition.size() == 1) {
-      return;
-    }
     Segment oldest = oldest();
     SegmentHeader header = oldest.header();
-    if (usage.neededEntries(header) > 0) {
-      return;
-    }
-    if (isSecondCopy(oldest, usage, spares, config)) {
-      return;
-    }
     boolean isCorrupt = oldest.isCorrupt();
     boolean isKept = !isCorrupt && spares.hasRoomFor(header.segmentBytes());
     Path spare = spares.newName();

@@ -379,11 +379,13 @@ public final class Spares {
     return config.fileSystem().freeBytes(config.directory());
   }
 
-  /** Deletes the files that are kept beyond the next segment and the reserve. */
-  public void releaseSurplus() {
-    for (Kept file = pollSurplus(); file != null; file = pollSurplus()) {
-      deleteQuietly(file.path);
+  /** Plans to delete one file beyond the next segment and the reserve; false if none is kept. */
+  public boolean planRelease(IoQueue io) {
+    Kept file = pollSurplus();
+    if (file != null) {
+      io.add(() -> deleteQuietly(file.path));
     }
+    return file != null;
   }
 
   private synchronized Kept pollSurplus() {
@@ -423,6 +425,8 @@ public final class Spares {
   }
 
   public void reserveForSnapshot(long bytes) {
+    // Without a reserve, isLow() has not measured the disk.
+    isLowKnown &= snapshotReserve > 0 || bytes == 0;
     snapshotReserve = bytes;
   }
 

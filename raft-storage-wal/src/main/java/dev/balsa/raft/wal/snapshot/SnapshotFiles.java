@@ -130,16 +130,18 @@ public final class SnapshotFiles implements SnapshotStore {
     }
   }
 
-  /** Removes what {@link #findLeftovers} has found. A failure costs only disk space. */
-  public void removeLeftovers() {
-    for (Path path : leftovers) {
-      try {
-        removeIfThere(path);
-      } catch (IOException e) {
-        LOG.warn("Cannot remove {}: {}", path, e.toString());
-      }
+  /** Removes one file that {@link #findLeftovers} has found; false if none is left. */
+  public boolean removeLeftover() {
+    if (leftovers.isEmpty()) {
+      return false;
     }
-    leftovers.clear();
+    Path path = leftovers.remove(leftovers.size() - 1);
+    try {
+      removeIfThere(path);
+    } catch (IOException e) {
+      LOG.warn("Cannot remove {}: {}", path, e.toString());
+    }
+    return true;
   }
 
   private synchronized void removeIfThere(Path path) throws IOException {

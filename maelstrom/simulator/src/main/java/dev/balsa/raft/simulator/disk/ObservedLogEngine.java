@@ -337,6 +337,11 @@ public final class ObservedLogEngine implements LogEngine, Watch.Storage {
   }
 
   @Override
+  public boolean hasReclaimWork() {
+    return delegate.hasReclaimWork();
+  }
+
+  @Override
   public boolean hasRepairWork() {
     return delegate.hasRepairWork();
   }

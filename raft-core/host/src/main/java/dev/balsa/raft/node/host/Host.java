@@ -267,6 +267,7 @@ public final class Host {
       context.state.fail("refused by members of its cluster at an earlier start", refusal);
     }
     running.start();
+    log.onStart();
     remover.removeLeftovers();
     operations.start();
   }

@@ -68,6 +68,7 @@ public final class LogWorker extends WorkerAgent {
   /** A compaction has been written, and the engine may have space to reclaim. */
   private boolean mayReclaim;
 
+  private final boolean hadReclaimWork;
   private boolean hasWritten;
 
   /** Whether the last submission was for reclaiming: writes get every other one. */
@@ -116,6 +117,14 @@ public final class LogWorker extends WorkerAgent {
     this.budget = new LogBudget(context);
     this.changes = new GroupChanges(context);
     this.directory = new DirectoryWatch(context);
+    this.hadReclaimWork = context.storage.hasReclaimWork();
+  }
+
+  /** Resumes the last process's deletions. Until the start, another thread may add groups. */
+  public void onStart() {
+    if (hadReclaimWork) {
+      reclaimSoon();
+    }
   }
 
   /** Creates and deletes groups in the log. For any thread. */
@@ -412,6 +421,8 @@ public final class LogWorker extends WorkerAgent {
     if (context.storage.canRecordDurableEnd()) {
       durableEnd.onWritten(lookAgainNanos);
     }
+    // Any write can free many files, such as by moving the last entry out of the oldest.
+    mayReclaim |= context.storage.hasReclaimWork();
     if (writes.isEmpty()) {
       return;
     }
