@@ -23,6 +23,8 @@ public final class Tally implements StateMachine<Integer> {
   /** Called before a view is written. */
   Runnable beforeWrite = () -> {};
 
+  Runnable afterRead = () -> {};
+
   int restores;
 
   public static byte[] command(String text) {
@@ -63,6 +65,7 @@ public final class Tally implements StateMachine<Integer> {
   public void restore(InputStream in) throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     in.transferTo(bytes);
+    afterRead.run();
     commands.clear();
     commands.addAll(List.of(bytes.toString(StandardCharsets.UTF_8).split("\n")));
     restores++;

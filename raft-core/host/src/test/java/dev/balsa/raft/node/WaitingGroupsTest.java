@@ -9,6 +9,7 @@ import dev.balsa.raft.message.RequestVote;
 import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.message.Route;
 import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.SnapshotMetadata;
@@ -19,6 +20,7 @@ import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** A group that cannot go on either finds a way or says so. */
@@ -258,6 +260,34 @@ class WaitingGroupsTest {
   }
 
   @Test
+  void aNewMemberReportsItsProgressWithASnapshot() {
+    RepairCluster compacted = RepairCluster.of(3);
+    compacted.write(20);
+    TestCluster three = compacted.cluster;
+    TestMember leader = three.leader();
+    three.all().forEach(compacted::snapshot);
+    leader.transport.stallFetches();
+    TestMember joiner = three.join(4);
+
+    try (CapturedLog log = new CapturedLog()) {
+      Member learner = Member.of(4, "m4");
+      three.tickUntilDone(
+          leader.node().changeMembership(MembershipChange.none().addLearner(learner)));
+      three.tick(120);
+      String progress = joiner.node().snapshotProgress().orElseThrow();
+      assertThat(progress).matches("fetching the snapshot at index \\d+");
+      assertThat(log.text()).contains(progress).doesNotContain("has waited");
+    }
+
+    List<String> seen = new ArrayList<>();
+    joiner.machine().afterRead = () -> joiner.node().snapshotProgress().ifPresent(seen::add);
+    three.crash(leader.id);
+    three.tickUntil(() -> !seen.isEmpty());
+    assertThat(seen.get(0)).matches("loading the snapshot at index \\d+: ([1-9]\\d*) of \\1 bytes");
+    assertThat(joiner.node().snapshotProgress()).isEmpty();
+  }
+
+  @Test
   void aFailedReplicaShowsOnItsHostAndOnTheLeader() {
     repair.write(1);
     TestMember leader = cluster.leader();
@@ -345,6 +375,38 @@ class WaitingGroupsTest {
 
     assertThat(disk.storedGroups()).containsExactly(1L);
     assertThat(gauge(member, "groups_stopped")).isZero();
+  }
+
+  @Test
+  void anIdleHostReclaimsWhatItsStartOrAnyWriteLeaves() throws IOException {
+    LogEngine disk = TestCluster.disk(9, 900);
+    AtomicInteger files = new AtomicInteger(5);
+    LogEngine.Submission slice = () -> files.decrementAndGet() >= 0;
+    InvocationHandler paced =
+        (proxy, method, arguments) ->
+            switch (method.getName()) {
+              case "hasReclaimWork" -> files.get() > 0;
+              case "reclaim" -> files.get() > 0 ? slice : null;
+              default -> method.invoke(disk, arguments);
+            };
+    Object engine =
+        Proxy.newProxyInstance(
+            LogEngine.class.getClassLoader(), new Class<?>[] {LogEngine.class}, paced);
+    one.host =
+        RaftHost.manualBuilder(cluster::nanos)
+            .storage((LogEngine) engine)
+            .transport(cluster.network.transport("m9"))
+            .build();
+    RaftNode<Integer> node = one.host.group(1, new Tally(), Members.of("9=m9"));
+    one.host.start();
+    one.turn("log");
+    assertThat(files).hasValue(4);
+
+    cluster.tickUntil(() -> node.readyTerm() > 0);
+    await(node.propose(new byte[1]));
+    files.set(5);
+    await(node.propose(new byte[1]));
+    cluster.tickUntil(() -> files.get() == 0);
   }
 
   @Test

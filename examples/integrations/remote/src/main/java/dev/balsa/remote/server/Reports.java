@@ -110,6 +110,7 @@ final class Reports {
     Status status = node.status();
     long self = node.self().id();
     long halted = node.haltedEntry().map(HaltedEntry::index).orElse(0L);
+    String progress = node.snapshotProgress().orElse("");
     List<String> problems =
         Stream.of(
                 status.storageFull() ? "disk full" : "",
@@ -119,6 +120,7 @@ final class Reports {
                 node.isReopening() ? "reopening its database" : "",
                 node.isCorrupt() ? "database corrupt" : "",
                 node.isRestoring() ? "waiting for a peer's state" : "",
+                progress,
                 node.oddMembers().contains(self) ? "state differs from the majority" : "",
                 node.undecidedMembers().contains(self) ? "state differs from a peer's" : "",
                 SessionTables.isFull(node) ? "session table full" : "",
@@ -142,7 +144,7 @@ final class Reports {
         .setStrict(GroupSettings.of(node).isStrict())
         .setHaltedIndex(halted)
         .setOdd(node.oddMembers().contains(self))
-        .setRestoring(node.isRestoring())
+        .setRestoring(node.isRestoring() || !progress.isEmpty())
         .build();
   }
 

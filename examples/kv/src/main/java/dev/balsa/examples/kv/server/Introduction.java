@@ -5,9 +5,12 @@ import dev.balsa.examples.kv.machine.Command;
 import dev.balsa.examples.kv.machine.KvError;
 import dev.balsa.examples.kv.machine.Result;
 import dev.balsa.examples.kv.proto.Member;
+import dev.balsa.examples.kv.server.request.Replica;
 import dev.balsa.examples.kv.server.request.Requests;
 import dev.balsa.examples.kv.server.request.ServiceContext;
 import dev.balsa.examples.kv.server.request.Timer;
+import dev.balsa.raft.model.Status;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -61,6 +64,19 @@ final class Introduction {
     onReady.run();
   }
 
+  /** How far the replica is with its leader's state; empty if it has no leader or is not behind. */
+  static Optional<String> catchUpOf(Replica replica) {
+    Status status = replica.status();
+    if (status.leader() == 0) {
+      return Optional.empty();
+    }
+    long commit = status.hardState().commit();
+    String entries = "it has applied " + status.appliedIndex() + " of " + commit + " entries";
+    return replica
+        .snapshotProgress()
+        .or(() -> status.appliedIndex() < commit ? Optional.of(entries) : Optional.empty());
+  }
+
   private Requests.Outcome outcome(Runnable onResult) {
     return new Requests.Outcome() {
       @Override
@@ -70,10 +86,15 @@ final class Introduction {
 
       @Override
       public void onError(KvError error) {
-        log.warn(
-            "member {} serves no writes yet ({}); it needs a majority of the members",
-            config.name(),
-            error.status().getDescription());
+        Optional<String> progress = catchUpOf(context.replica());
+        if (progress.isPresent()) {
+          log.info("member {} is catching up with its leader; {}", config.name(), progress.get());
+        } else {
+          log.warn(
+              "member {} serves no writes yet ({}); it needs a majority of the members",
+              config.name(),
+              error.status().getDescription());
+        }
         timer.after(AGAIN_MILLIS, Introduction.this::start);
       }
     };

@@ -22,9 +22,11 @@ import dev.balsa.examples.kv.proto.StatusRequest;
 import dev.balsa.examples.kv.server.request.LocalReplica;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.RoleType;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -43,6 +45,16 @@ class MaintenanceTest {
 
   private Iterable<String> errors() {
     return fixture.maintenance.status(StatusRequest.getDefaultInstance()).getErrorsList();
+  }
+
+  @Test
+  void aSnapshotsProgressIsReportedAndExplainsAWaitOnlyUnderALeader() {
+    assertThat(Introduction.catchUpOf(fixture.replica)).isEmpty();
+    fixture.replica.snapshotProgress = Optional.of("loading");
+    assertThat(errors()).containsExactly("loading");
+    assertThat(Introduction.catchUpOf(fixture.replica)).contains("loading");
+    fixture.replica.refusal = Refusal.Reason.NO_LEADER;
+    assertThat(Introduction.catchUpOf(fixture.replica)).isEmpty();
   }
 
   @Test

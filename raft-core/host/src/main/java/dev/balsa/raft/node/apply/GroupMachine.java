@@ -62,7 +62,7 @@ public final class GroupMachine<R> {
     this.health = health;
     this.stateMachine = stateMachine;
     this.durable = durable;
-    this.loader = new MachineLoader(context, health.id(), stateMachine, durable);
+    this.loader = new MachineLoader(context, health, stateMachine, durable);
     this.ledger = new SkipLedger(context, health.id());
   }
 

@@ -2,7 +2,9 @@
 package dev.balsa.raft.node.apply;
 
 import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.SnapshotProgress;
 import dev.balsa.raft.node.durable.DurableMachine;
 import dev.balsa.raft.node.durable.Marker;
 import dev.balsa.raft.node.sched.HostLogger;
@@ -32,6 +34,7 @@ final class MachineLoader {
 
   private final HostContext context;
   private final long group;
+  private final SnapshotProgress progress;
   private final StateMachine<?> machine;
 
   /** Null if the state is in memory. */
@@ -44,10 +47,14 @@ final class MachineLoader {
   private byte @Nullable [] initialState;
 
   MachineLoader(
-      HostContext context, long group, StateMachine<?> machine, @Nullable DurableMachine durable) {
+      HostContext context,
+      GroupHealth health,
+      StateMachine<?> machine,
+      @Nullable DurableMachine durable) {
     this.durable = durable;
     this.context = context;
-    this.group = group;
+    this.group = health.id();
+    this.progress = health.loading;
     this.machine = machine;
   }
 
@@ -57,6 +64,7 @@ final class MachineLoader {
       return;
     }
     LoadProgress.begin();
+    progress.begin("loading", snapshot.index());
     try (SnapshotStore.Source source = open(snapshot)) {
       loadedBytes = source.size();
       DurableMachine database = durable;
@@ -71,10 +79,12 @@ final class MachineLoader {
           database.replacer().install(snapshot.index());
         }
       } else {
-        SnapshotInput.read(source, in -> database.replacer().importSnapshot(in, snapshot.index()));
+        SnapshotInput.read(
+            source, progress, in -> database.replacer().importSnapshot(in, snapshot.index()));
       }
     } finally {
       LoadProgress.end();
+      progress.end();
     }
   }
 
@@ -84,7 +94,7 @@ final class MachineLoader {
       LOG.warn("group {}: {}", group, heapRule(source.size()));
     }
     try {
-      SnapshotInput.restore(machine, source);
+      SnapshotInput.read(source, progress, machine::restore);
     } catch (OutOfMemoryError e) {
       OutOfMemoryError explained =
           new OutOfMemoryError(e.getMessage() + "; " + heapRule(source.size()));

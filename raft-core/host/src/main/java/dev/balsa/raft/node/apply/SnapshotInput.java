@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.apply;
 
+import dev.balsa.raft.node.context.SnapshotProgress;
 import dev.balsa.raft.node.sched.LoadProgress;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.StateMachine;
@@ -17,30 +18,34 @@ public final class SnapshotInput extends InputStream {
   private static final int BUFFER_BYTES = 64 << 10;
 
   private final SnapshotStore.Source source;
+  private final SnapshotProgress progress;
   private long position;
   private volatile @Nullable IOException failure;
 
-  private SnapshotInput(SnapshotStore.Source source) {
+  private SnapshotInput(SnapshotStore.Source source, SnapshotProgress progress) {
     this.source = source;
+    this.progress = progress;
   }
 
   /** Restores the machine, which may close the stream and need not read all of it. */
   public static void restore(StateMachine<?> machine, SnapshotStore.Source source)
       throws IOException {
-    read(source, machine::restore);
+    read(source, new SnapshotProgress(), machine::restore);
   }
 
   /** The payload, without a buffer. Closing it leaves the source open. */
   public static InputStream of(SnapshotStore.Source source) {
-    return new SnapshotInput(source);
+    return new SnapshotInput(source, new SnapshotProgress());
   }
 
   interface Reader {
     void read(InputStream in) throws IOException;
   }
 
-  static void read(SnapshotStore.Source source, Reader reader) throws IOException {
-    SnapshotInput payload = new SnapshotInput(source);
+  static void read(SnapshotStore.Source source, SnapshotProgress progress, Reader reader)
+      throws IOException {
+    progress.totalBytes = source.size();
+    SnapshotInput payload = new SnapshotInput(source, progress);
     int bufferBytes = (int) Math.max(1, Math.min(BUFFER_BYTES, source.size()));
     try (InputStream in = new BufferedInputStream(payload, bufferBytes)) {
       reader.read(in);
@@ -72,6 +77,7 @@ public final class SnapshotInput extends InputStream {
     try {
       int count = source.read(position, buffer, offset, length);
       position += Math.max(0, count);
+      progress.bytes = position;
       LoadProgress.advance();
       return count;
     } catch (IOException e) {

@@ -17,6 +17,7 @@ import dev.balsa.raft.node.sched.MailboxPool;
 import dev.balsa.raft.node.sched.PausableMailbox;
 import dev.balsa.raft.node.sched.Task;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -47,6 +48,7 @@ public final class GroupHealth {
   private final AtomicReference<Throwable> failure = new AtomicReference<>();
   private final CompletableFuture<Void> terminated;
   private final TransferFence transfers = new TransferFence();
+  public final SnapshotProgress loading = new SnapshotProgress();
   private final StateFence stateFence = new StateFence();
   private final Suspension suspension = new Suspension();
   private final StorageFaults faults = new StorageFaults();
@@ -84,6 +86,11 @@ public final class GroupHealth {
    */
   public Mailbox applies() {
     return applies;
+  }
+
+  /** The snapshot that is being loaded or fetched, and how far that is. */
+  public Optional<String> snapshotProgress() {
+    return loading.describe().or(transfers.progress::describe);
   }
 
   /** Enables {@link #runSlow}. To be called before {@link #applies} is first used. */

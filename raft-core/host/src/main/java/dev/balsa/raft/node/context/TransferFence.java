@@ -18,6 +18,7 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 public final class TransferFence {
+  public final SnapshotProgress progress = new SnapshotProgress();
   private boolean isClosed;
   private SnapshotStore.@Nullable Sink open;
 
@@ -90,6 +91,7 @@ public final class TransferFence {
       synchronized (TransferFence.this) {
         requireOpen();
         sink.write(bytes, offset, length);
+        progress.bytes = sink.position();
       }
     }
 

@@ -335,6 +335,7 @@ public final class CheckpointFetch {
               if (size != range.end() || sentDigest != digest) {
                 throw new IOException("the peer has replaced its checkpoint at " + snapshot.id());
               }
+              group.health().transfers().progress.totalBytes = staging.bytes();
               return staging.sink(range);
             }
 

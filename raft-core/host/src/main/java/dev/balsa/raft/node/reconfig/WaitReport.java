@@ -71,6 +71,10 @@ public final class WaitReport implements GroupPart {
       if (core.status().membership().members().isEmpty() && successors.isCopy(group.id())) {
         return;
       }
+      // SnapshotInstall logs the progress instead.
+      if (core.status().leader() != 0 && group.health().snapshotProgress().isPresent()) {
+        return;
+      }
       log.warn(
           "member {}: group {} has waited {} ms {}",
           MemberId.text(context.identity.member().id()),
@@ -89,7 +93,7 @@ public final class WaitReport implements GroupPart {
     if (status.leader() != 0) {
       return "for its state from leader "
           + MemberId.text(status.leader())
-          + "; unless a transfer is in flight, see that member's log and snapshotFailures";
+          + "; see that member's log and snapshotFailures";
     }
     List<String> unreachable =
         status.membership().members().stream()

@@ -165,6 +165,7 @@ final class SnapshotFetcher {
     SnapshotFetch fetch = wanted;
     wanted = null;
     isFetching = true;
+    group.health().transfers().progress.begin("fetching", fetch.snapshot().index());
     context.metrics.snapshotFetches.add(1);
     // A repair holds on to a fetched snapshot that the log does not refer to yet.
     long latest = core.isRestoring() ? Long.MAX_VALUE : core.status().snapshotIndex();
@@ -185,6 +186,7 @@ final class SnapshotFetcher {
           @Override
           public SnapshotStore.Sink begin(long size, long digest) throws IOException {
             bytes = size;
+            group.health().transfers().progress.totalBytes = size;
             group.health().faults().clear(StorageFault.Step.FETCH);
             context.storage.snapshots().removeAbove(group.id(), latest);
             return context.storage.snapshots().receive(group.id(), fetch.snapshot(), size, digest);
@@ -290,6 +292,7 @@ final class SnapshotFetcher {
           fetch.from());
     }
     isFetching = false;
+    group.health().transfers().progress.end();
     lastFailure = null;
     failures = 0;
     group.health().faults().clear(StorageFault.Step.FETCH);
@@ -305,6 +308,7 @@ final class SnapshotFetcher {
 
   private void onFetchFailed(SnapshotFetch fetch, Throwable cause) {
     isFetching = false;
+    group.health().transfers().progress.end();
     checkpoint = null;
     if (!group.isStopped()) {
       String why = "from member " + fetch.from() + ": " + cause;

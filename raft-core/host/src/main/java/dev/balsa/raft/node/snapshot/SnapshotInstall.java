@@ -25,6 +25,7 @@ import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.spi.SnapshotStore;
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,9 @@ public final class SnapshotInstall implements GroupPart {
   /** The longest pause before an installation is repeated, in election timeouts. */
   private static final int MAX_RETRY_PAUSE = 10;
 
+  /** The time between two log lines about the progress, in election timeouts. */
+  private static final int REPORT_PERIOD = 5;
+
   private final HostContext context;
   private final GroupHandle group;
   private final GroupCore core;
@@ -58,6 +62,7 @@ public final class SnapshotInstall implements GroupPart {
   private @Nullable SnapshotMetadata latest;
 
   private long retryAt = NEVER;
+  private long reportAt;
 
   /** The tick by which the leader has the acknowledgement of the last snapshot. */
   private long acknowledgedBy;
@@ -98,6 +103,7 @@ public final class SnapshotInstall implements GroupPart {
 
   /** The core needs the leader's snapshot. */
   public void fetch(SnapshotFetch fetch) {
+    reportAt = group.ticks() + (long) REPORT_PERIOD * context.options.electionTicks();
     fetcher.fetch(fetch);
   }
 
@@ -129,11 +135,21 @@ public final class SnapshotInstall implements GroupPart {
 
   @Override
   public long dueTick() {
-    return Math.min(retryAt, fetcher.dueTick());
+    return Math.min(reportTick(), Math.min(retryAt, fetcher.dueTick()));
+  }
+
+  private long reportTick() {
+    return fetcher.isFetching() || latest != null ? reportAt : NEVER;
   }
 
   @Override
   public void onTick(long now) {
+    if (now >= reportTick()) {
+      reportAt = now + (long) REPORT_PERIOD * context.options.electionTicks();
+      String member = MemberId.text(context.identity.member().id());
+      Optional<String> progress = group.health().snapshotProgress();
+      progress.ifPresent(text -> LOG.info("member {}: group {}: {}", member, group.id(), text));
+    }
     fetcher.onTick(now);
     if (now >= retryAt && latest != null) {
       load(latest);
@@ -184,6 +200,7 @@ public final class SnapshotInstall implements GroupPart {
     if (!context.options.repair() || group.isOut()) {
       return true;
     }
+    group.health().loading.begin("verifying", id.index());
     try {
       SnapshotStore store = context.storage.snapshots();
       String problem = SnapshotCheck.problemOf(store, group.id(), id, true);
@@ -196,6 +213,8 @@ public final class SnapshotInstall implements GroupPart {
       // The restore fails the group if this fault persists.
       LOG.warn("group {}: cannot check or set aside the snapshot {}", group.id(), id, e);
       return true;
+    } finally {
+      group.health().loading.end();
     }
   }
 

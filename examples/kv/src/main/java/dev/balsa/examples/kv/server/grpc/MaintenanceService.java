@@ -81,6 +81,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     if (!status.foundingConflict().isEmpty()) {
       reply.addErrors(status.foundingConflict());
     }
+    context.replica().snapshotProgress().ifPresent(reply::addErrors);
     context.alarms().forEach(alarm -> reply.addErrors(describe(alarm)));
     context.replica().repairs().forEach(each -> reply.addErrors(ServiceContext.describe(each)));
     answer(client, reply.build());

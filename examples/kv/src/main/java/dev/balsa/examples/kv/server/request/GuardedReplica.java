@@ -10,6 +10,7 @@ import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.node.ReplicaCondition.Limit;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 
@@ -65,6 +66,11 @@ public final class GuardedReplica implements Replica {
   @Override
   public boolean needsRestart() {
     return !maxLoopStall.isZero() && node.host().loopBlockedTime().compareTo(maxLoopStall) >= 0;
+  }
+
+  @Override
+  public Optional<String> snapshotProgress() {
+    return node.snapshotProgress();
   }
 
   @Override

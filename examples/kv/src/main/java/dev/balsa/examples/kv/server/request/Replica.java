@@ -8,6 +8,7 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RepairStatus;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** What the services need of a {@link RaftNode}. */
@@ -30,6 +31,11 @@ public interface Replica {
   /** See {@link RaftNode#repairs}. */
   default List<RepairStatus> repairs() {
     return List.of();
+  }
+
+  /** See {@link RaftNode#snapshotProgress}. */
+  default Optional<String> snapshotProgress() {
+    return Optional.empty();
   }
 
   /** Whether the store must not be served yet; see {@link GuardedReplica}. */

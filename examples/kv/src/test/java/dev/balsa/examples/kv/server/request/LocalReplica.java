@@ -16,6 +16,7 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.spi.StateMachine;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -32,6 +33,8 @@ public final class LocalReplica implements Replica {
   public Refusal.Reason refusal;
 
   String detail = "";
+
+  public Optional<String> snapshotProgress = Optional.empty();
 
   int refused;
   private long applied;
@@ -181,6 +184,11 @@ public final class LocalReplica implements Replica {
   private <T> CompletableFuture<T> refuse() {
     refused++;
     return CompletableFuture.failedFuture(new RefusedException(new Refusal(refusal, 0, detail)));
+  }
+
+  @Override
+  public Optional<String> snapshotProgress() {
+    return snapshotProgress;
   }
 
   @Override
