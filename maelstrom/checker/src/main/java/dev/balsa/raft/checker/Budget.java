@@ -14,8 +14,8 @@ import java.util.function.BooleanSupplier;
  *     can be given by whatever clock there is
  */
 public record Budget(long maxSteps, long maxBytes, BooleanSupplier isOver) {
-  /** Enough for what tests of a service produce: 20 million steps, 256 MiB, no deadline. */
-  public static final Budget STANDARD = new Budget(20_000_000, 256L << 20, () -> false);
+  /** Enough for what tests of a service produce: 27 million steps, 256 MiB, no deadline. */
+  public static final Budget STANDARD = new Budget(27_000_000, 256L << 20, () -> false);
 
   /** Steps and bytes are at least 1. */
   public Budget {

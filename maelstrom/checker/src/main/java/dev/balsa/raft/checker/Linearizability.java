@@ -17,6 +17,12 @@ import java.util.Map;
  * never.
  */
 public final class Linearizability {
+  /** Far above the few steps that an operation takes in a part with few concurrent clients. */
+  private static final long FIRST_PASS_STEPS_PER_OPERATION = 1_000;
+
+  /** The first pass gets a quarter of the steps, and its paused searches a quarter of the bytes. */
+  private static final int FIRST_PASS_DIVISOR = 4;
+
   private Linearizability() {}
 
   /**
@@ -55,6 +61,10 @@ public final class Linearizability {
   /**
    * Looks for a linearization. A violation of one part is a violation of the whole, however many
    * others are undecided; small parts are searched first.
+   *
+   * <p>A first pass shares up to a quarter of the budget's steps among all parts, so that a hard
+   * part cannot hide a plain violation in another. The second pass continues the unfinished
+   * searches where they paused. The report counts the steps of both.
    */
   public static <S, I, O> Report<S, I, O> check(
       Model<S, I, O> model, History<I, O> history, Budget budget) {
@@ -65,12 +75,36 @@ public final class Linearizability {
     Spending spending = new Spending(budget);
     List<Object> undecided = new ArrayList<>();
     long configurations = 0;
-    for (Map.Entry<Object, List<Operation<I, O>>> part : smallestFirst) {
-      Search<S, I, O> search = new Search<>(model, part.getValue(), spending);
-      Verdict verdict = search.run();
+    double share =
+        Math.min(
+            FIRST_PASS_STEPS_PER_OPERATION,
+            (double) budget.maxSteps() / FIRST_PASS_DIVISOR / history.size());
+    Map<Object, Search<S, I, O>> paused = new LinkedHashMap<>();
+    long pausedBytes = 0;
+    // A part that the first pass leaves unfinished is appended, and so makes up the second pass.
+    for (int i = 0; i < smallestFirst.size(); i++) {
+      Map.Entry<Object, List<Operation<I, O>>> part = smallestFirst.get(i);
+      Search<S, I, O> search = paused.remove(part.getKey());
+      if (search == null) {
+        search = new Search<>(model, part.getValue(), spending);
+      }
+      spending.switchTo(search.bytes());
+      Verdict verdict =
+          i < parts.size() && parts.size() > 1
+              ? search.runUntil(spending.steps() + (long) (share * part.getValue().size()))
+              : search.run();
+      if (verdict == null) {
+        smallestFirst.add(part);
+        if (pausedBytes + search.bytes() <= budget.maxBytes() / FIRST_PASS_DIVISOR) {
+          pausedBytes += search.bytes();
+          paused.put(part.getKey(), search);
+          continue;
+        }
+      }
       configurations += search.configurations();
       if (verdict == Verdict.VIOLATION) {
         Failure<S, I, O> failure = search.failure(part.getKey());
+        configurations += paused.values().stream().mapToLong(Search::configurations).sum();
         return new Report<>(
             verdict, failure, undecided, parts.size(), spending.steps(), configurations);
       }

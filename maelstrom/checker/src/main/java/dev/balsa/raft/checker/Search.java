@@ -36,7 +36,12 @@ final class Search<S, I, O> {
   private final class Frame {
     private final int placed;
     private final int[] candidates = readsFirst(remaining.candidates());
-    private final int unknownLimit = unknownBefore(remaining.deadline());
+    private final int unknownLimit;
+
+    /** The frame before this one, and its point from which this was placed; null in the first. */
+    private final Frame parent;
+
+    private final Point<S> origin;
 
     /** The highest certain operation placed so far. */
     private final int highest;
@@ -44,7 +49,6 @@ final class Search<S, I, O> {
     /** The states that the unknown operations lead to; those with fewer of them come first. */
     private final Deque<Point<S>> points = new ArrayDeque<>();
 
-    private final Point<S> first;
     private int tried;
 
     /**
@@ -52,10 +56,13 @@ final class Search<S, I, O> {
      */
     private boolean isSettled;
 
-    Frame(int placed, int highest, Point<S> first) {
+    Frame(Frame parent, int placed, int highest, Point<S> first) {
       this.placed = placed;
       this.highest = highest;
-      this.first = first;
+      this.parent = parent;
+      this.origin = parent == null ? null : parent.points.element();
+      this.unknownLimit =
+          unknownBefore(remaining.deadline(), parent == null ? 0 : parent.unknownLimit);
       points.add(first);
     }
   }
@@ -73,7 +80,7 @@ final class Search<S, I, O> {
   private long furthestDeadline = -1;
 
   private int furthestLength;
-  private List<Operation<I, O>> furthestOrder = List.of();
+  private Frame furthest;
 
   Search(Model<S, I, O> model, List<Operation<I, O>> operations, Spending spending) {
     this.model = model;
@@ -102,15 +109,33 @@ final class Search<S, I, O> {
   }
 
   Verdict run() {
-    Verdict verdict = search();
-    visited.clear();
+    return runUntil(Long.MAX_VALUE);
+  }
+
+  /** Returns null if it paused at this total of spent steps. The next call continues from there. */
+  Verdict runUntil(long pauseAtSteps) {
+    Verdict verdict = search(pauseAtSteps);
+    if (verdict != null) {
+      visited.clear();
+    }
     return verdict;
   }
 
-  private Verdict search() {
-    Point<S> begin = new Point<>(model.initial(), new long[words(unknown.size())], NONE, null);
-    path.add(new Frame(NONE, NONE, begin));
+  /** About how much memory the search holds. */
+  long bytes() {
+    return visited.bytes();
+  }
+
+  private Verdict search(long pauseAtSteps) {
+    if (path.isEmpty()) {
+      Point<S> begin = new Point<>(model.initial(), new long[words(unknown.size())], NONE, null);
+      path.add(new Frame(null, NONE, NONE, begin));
+    }
     while (!remaining.isEmpty()) {
+      // An exhausted budget may have cut placeUnknown short. Continuing would miss those orders.
+      if (spending.steps() >= pauseAtSteps && !spending.isExhausted()) {
+        return null;
+      }
       if (!spending.step()) {
         return Verdict.UNDECIDED;
       }
@@ -152,7 +177,7 @@ final class Search<S, I, O> {
     Point<S> next = new Point<>(step.state(), point.unknown, NONE, null);
     boolean isNew = remaining.isEmpty() || isNew(next, highest);
     if (isNew) {
-      path.add(new Frame(candidate, highest, next));
+      path.add(new Frame(top, candidate, highest, next));
     } else {
       takeBack(candidate);
     }
@@ -184,8 +209,8 @@ final class Search<S, I, O> {
     return visited.add(placed, firstWord, highest / Long.SIZE, point.unknown, point.state);
   }
 
-  private int unknownBefore(long deadline) {
-    int count = 0;
+  private int unknownBefore(long deadline, int atLeast) {
+    int count = atLeast;
     while (count < unknown.size() && unknown.get(count).call().event() < deadline) {
       count++;
     }
@@ -222,23 +247,18 @@ final class Search<S, I, O> {
     if (isFurther) {
       furthestDeadline = deadline;
       furthestLength = path.size();
-      furthestOrder = order(top);
+      furthest = top;
     }
   }
 
   /** What is placed, with no unknown operation behind the last certain one. */
-  private List<Operation<I, O>> order(Frame top) {
-    List<Operation<I, O>> order = new ArrayList<>();
-    for (Frame frame : path) {
-      if (frame.placed != NONE) {
-        order.add(certain.get(frame.placed));
+  private Deque<Operation<I, O>> order(Frame top) {
+    Deque<Operation<I, O>> order = new ArrayDeque<>();
+    for (Frame frame = top; frame.parent != null; frame = frame.parent) {
+      order.push(certain.get(frame.placed));
+      for (Point<S> point = frame.origin; point.placed != NONE; point = point.before) {
+        order.push(unknown.get(point.placed));
       }
-      Deque<Operation<I, O>> between = new ArrayDeque<>();
-      Point<S> point = frame == top ? frame.first : frame.points.element();
-      for (; point.placed != NONE; point = point.before) {
-        between.push(unknown.get(point.placed));
-      }
-      order.addAll(between);
     }
     return order;
   }
@@ -252,7 +272,7 @@ final class Search<S, I, O> {
   Failure<S, I, O> failure(Object key) {
     List<Failure.Placed<S, I, O>> prefix = new ArrayList<>();
     S state = model.initial();
-    for (Operation<I, O> operation : furthestOrder) {
+    for (Operation<I, O> operation : order(furthest)) {
       state = model.step(state, operation.input()).state();
       prefix.add(new Failure.Placed<>(operation, state));
     }

@@ -10,6 +10,7 @@ final class Spending {
   private long bytes;
   private long nextAsked = ASK_EVERY;
   private boolean over;
+  private boolean isFull;
 
   Spending(Budget budget) {
     this.budget = budget;
@@ -23,7 +24,7 @@ final class Spending {
       nextAsked = steps + ASK_EVERY;
       over |= budget.isOver().getAsBoolean();
     }
-    return !over;
+    return !over && !isFull;
   }
 
   /** Something took as long as this many steps. */
@@ -34,7 +35,17 @@ final class Spending {
   /** As much more memory is in use; negative if it was freed. */
   void use(long more) {
     bytes += more;
-    over |= bytes > budget.maxBytes();
+    isFull |= bytes > budget.maxBytes();
+  }
+
+  /** Turns to a search that holds this much memory. Another's lack of memory does not end it. */
+  void switchTo(long heldBytes) {
+    bytes = heldBytes;
+    isFull = bytes > budget.maxBytes();
+  }
+
+  boolean isExhausted() {
+    return over || isFull;
   }
 
   long steps() {

@@ -132,6 +132,10 @@ final class Visited<S> {
     return count;
   }
 
+  long bytes() {
+    return used;
+  }
+
   /** Gives the memory back. */
   void clear() {
     states.clear();

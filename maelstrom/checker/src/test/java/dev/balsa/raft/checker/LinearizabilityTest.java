@@ -10,9 +10,12 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class LinearizabilityTest {
+  private static final KeyValue.Output<Integer> WRITTEN = new KeyValue.Written<>(true);
+
   private final Recorder<Register.Input<Integer>, Register.Output<Integer>> recorder =
       new Recorder<>();
 
@@ -154,6 +157,46 @@ class LinearizabilityTest {
     assertThat(report.verdict()).isEqualTo(Verdict.VIOLATION);
     assertThat(report.failure().key()).isEqualTo("easy");
     assertThat(report.parts()).isEqualTo(2);
+  }
+
+  /** Keys, each with ten concurrent writes and a read of the first one's value. */
+  private static Recorder<KeyValue.Input<String, Integer>, KeyValue.Output<Integer>> hardKeys(
+      String... names) {
+    Recorder<KeyValue.Input<String, Integer>, KeyValue.Output<Integer>> keys = new Recorder<>();
+    for (String key : names) {
+      var puts =
+          IntStream.range(0, 10)
+              .mapToObj(i -> keys.call(i, 0, new KeyValue.Put<>(key, i)))
+              .toList();
+      puts.forEach(put -> put.ok(0, WRITTEN));
+      keys.call(0, 0, new KeyValue.Get<>(key)).ok(0, new KeyValue.Value<>(0));
+    }
+    return keys;
+  }
+
+  @Test
+  void hardKeysDoNotHideAStaleReadOfALongerKey() {
+    var keys = hardKeys("a", "b", "c", "d", "e");
+    for (int i = 0; i < 20; i++) {
+      keys.call(0, 0, new KeyValue.Put<>("plain", i)).ok(0, WRITTEN);
+    }
+    keys.call(0, 0, new KeyValue.Get<>("plain")).ok(0, new KeyValue.Value<>(18));
+    for (Budget budget : List.of(Budget.STANDARD.steps(4_000), Budget.STANDARD.bytes(20_000))) {
+      var report = Linearizability.check(new KeyValue<>(), keys.history(), budget);
+      assertThat(report.failure().key()).isEqualTo("plain");
+      assertThat(report.steps()).isBetween(500L, budget.maxSteps());
+    }
+  }
+
+  @Test
+  void theFirstPassRepeatsNoStepAndStaysWithinTheBudget() {
+    var history = hardKeys("a", "b", "c").history();
+    long steps = 3 * Linearizability.check(new KeyValue<>(), hardKeys("a").history()).steps();
+    var exact = Linearizability.check(new KeyValue<>(), history, Budget.STANDARD.steps(steps));
+    assertThat(exact.verdict()).isEqualTo(Verdict.LINEARIZABLE);
+    assertThat(exact.steps()).isEqualTo(steps);
+    var less = Linearizability.check(new KeyValue<>(), history, Budget.STANDARD.steps(steps - 1));
+    assertThat(less.verdict()).isEqualTo(Verdict.UNDECIDED);
   }
 
   @Test

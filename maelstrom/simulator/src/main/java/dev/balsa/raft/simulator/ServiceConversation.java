@@ -39,7 +39,7 @@ import java.util.function.Function;
  */
 final class ServiceConversation<M extends StateMachine<R>, R, I, O> implements Conversation<R> {
   private static final Budget CONFIRMATION = Budget.STANDARD.steps(20_000).bytes(32 << 20);
-  static final Budget EXPLANATION = Budget.STANDARD.steps(5_000_000);
+  static final Budget EXPLANATION = Budget.STANDARD.steps(6_700_000);
 
   private final Service<M, R, I, O> service;
   private final Budget explanation;

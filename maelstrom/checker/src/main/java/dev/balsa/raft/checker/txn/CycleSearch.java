@@ -115,13 +115,23 @@ final class CycleSearch {
     EnumSet<Dependency.Kind> kinds = EnumSet.copyOf(pattern.others);
     kinds.add(pattern.first);
     int[] component = graph.components(kinds);
+    // Tarjan numbers components in reverse topological order, so no path leads to a higher number.
+    // Without this bound, each search that fails would visit the rest of a long history.
+    int[] order = kinds.equals(pattern.others) ? component : graph.components(pattern.others);
     TreeSet<Integer> done = new TreeSet<>();
     for (int node = 0; node < size; node++) {
       for (Dependency first : graph.from(node)) {
         boolean isInside =
             first.kind() == pattern.first && component[first.to()] == component[node];
         if (isInside && !done.contains(component[node])) {
-          List<Dependency> rest = graph.path(first.to(), node, pattern.others, component);
+          List<Dependency> rest =
+              graph.path(
+                  first.to(),
+                  node,
+                  pattern.others,
+                  next ->
+                      component[next] == component[first.from()]
+                          && order[next] >= order[first.from()]);
           if (rest != null && fits(pattern, first, rest)) {
             done.add(component[node]);
             add(pattern, first, rest);

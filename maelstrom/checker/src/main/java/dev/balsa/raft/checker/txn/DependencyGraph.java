@@ -7,9 +7,12 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.IntPredicate;
 
 /** Which transactions come before which. */
 final class DependencyGraph {
@@ -113,18 +116,17 @@ final class DependencyGraph {
     }
   }
 
-  /** A shortest way from one node to another within their component; null if there is none. */
-  List<Dependency> path(int from, int to, EnumSet<Dependency.Kind> kinds, int[] component) {
-    Dependency[] came = new Dependency[out.size()];
+  /** A shortest way from one node to another over allowed nodes; null if there is none. */
+  List<Dependency> path(int from, int to, EnumSet<Dependency.Kind> kinds, IntPredicate isAllowed) {
+    Map<Integer, Dependency> came = new HashMap<>();
     Deque<Integer> queue = new ArrayDeque<>(List.of(from));
     while (!queue.isEmpty()) {
       int node = queue.remove();
       for (Dependency dependency : out.get(node)) {
         int next = dependency.to();
         if (kinds.contains(dependency.kind())
-            && component[next] == component[from]
-            && came[next] == null) {
-          came[next] = dependency;
+            && isAllowed.test(next)
+            && came.putIfAbsent(next, dependency) == null) {
           if (next == to) {
             return way(came, from, to);
           }
@@ -135,12 +137,12 @@ final class DependencyGraph {
     return null;
   }
 
-  private static List<Dependency> way(Dependency[] came, int from, int to) {
+  private static List<Dependency> way(Map<Integer, Dependency> came, int from, int to) {
     List<Dependency> way = new ArrayList<>();
     int node = to;
     do {
-      way.add(came[node]);
-      node = came[node].from();
+      way.add(came.get(node));
+      node = came.get(node).from();
     } while (node != from);
     Collections.reverse(way);
     return way;

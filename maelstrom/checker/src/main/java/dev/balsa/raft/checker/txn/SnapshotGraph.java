@@ -77,7 +77,7 @@ final class SnapshotGraph {
       if (split.from(node).stream().anyMatch(one -> parts[one.to()] == part)
           && skipped.add(component[node / 2])) {
         cycles.add(
-            split.path(node, node, ALL, parts).stream()
+            split.path(node, node, ALL, next -> parts[next] == part).stream()
                 .map(one -> between(one.from() / 2, one.to() / 2, one))
                 .toList());
       }

@@ -5,6 +5,7 @@ import dev.balsa.raft.checker.History;
 import dev.balsa.raft.checker.Operation;
 import dev.balsa.raft.checker.Outcome;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -41,13 +42,27 @@ public final class CommittedOffsetsCheck {
     }
   }
 
-  private final List<Operation<Input, Map<String, Long>>> commits = new ArrayList<>();
+  private final Map<String, List<Operation<Input, Map<String, Long>>>> commits = new HashMap<>();
+
+  /** By log and by the call of each commit, the highest offset that was requested until then. */
+  private final Map<String, TreeMap<Long, Long>> highestSoFar = new HashMap<>();
+
   private final List<String> wrong = new ArrayList<>();
 
   private CommittedOffsetsCheck(History<Input, Map<String, Long>> history) {
     history.stream()
         .filter(one -> one.input().asked == null && one.outcome() != Outcome.FAILED)
-        .forEach(commits::add);
+        .forEach(one -> one.input().committed.forEach((log, offset) -> index(one, log, offset)));
+  }
+
+  private void index(Operation<Input, Map<String, Long>> commit, String log, long offset) {
+    commits.computeIfAbsent(log, ignored -> new ArrayList<>()).add(commit);
+    TreeMap<Long, Long> highest = highestSoFar(log);
+    highest.put(commit.call().event(), Math.max(offset, highest.lastEntry().getValue()));
+  }
+
+  private TreeMap<Long, Long> highestSoFar(String log) {
+    return highestSoFar.computeIfAbsent(log, ignored -> new TreeMap<>(Map.of(-1L, -1L)));
   }
 
   /** What is wrong: an offset that was committed and is not told, or told and never committed. */
@@ -85,12 +100,7 @@ public final class CommittedOffsetsCheck {
   }
 
   private void findSkip(Operation<Input, Map<String, Long>> list, String log, long offset) {
-    long highest = -1;
-    for (Operation<Input, Map<String, Long>> commit : commits) {
-      if (!list.precedes(commit)) {
-        highest = Math.max(highest, commit.input().committed.getOrDefault(log, -1L));
-      }
-    }
+    long highest = highestSoFar(log).floorEntry(list.deadline()).getValue();
     if (offset > 0 && offset - 1 > highest) {
       wrong.add("offset " + offset + " of " + log + " was never committed: " + list);
     }
@@ -112,9 +122,7 @@ public final class CommittedOffsetsCheck {
 
   private Range range(Operation<Input, Map<String, Long>> list, String log) {
     List<Operation<Input, Map<String, Long>>> before =
-        commits.stream()
-            .filter(one -> one.input().committed.containsKey(log) && !list.precedes(one))
-            .toList();
+        commits.getOrDefault(log, List.of()).stream().filter(one -> !list.precedes(one)).toList();
     boolean isCommitted = before.stream().anyMatch(one -> one.precedes(list));
     // What began last among those that were over: whatever ended before that cannot be the last.
     long lastCall =

@@ -5,10 +5,10 @@ import dev.balsa.raft.checker.History;
 import dev.balsa.raft.checker.Operation;
 import dev.balsa.raft.checker.Outcome;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /** A counter to which is added and that is read, at last the same everywhere. */
@@ -32,8 +32,11 @@ public final class CounterCheck {
     }
   }
 
-  /** Above so many sums only the least and the greatest are looked at. */
-  private static final int MOST_SUMS = 100_000;
+  /** Above so many separate ranges of sums, only the least and the greatest sum are looked at. */
+  private static final int MOST_RANGES = 100_000;
+
+  /** Consecutive sums, both ends included. Small amounts soon merge into one range. */
+  private record Range(long least, long most) {}
 
   private CounterCheck() {}
 
@@ -72,44 +75,53 @@ public final class CounterCheck {
 
   private static List<String> inspect(
       History<Input, Long> history, List<Operation<Input, Long>> finals) {
-    TreeSet<Long> sums = sums(history);
+    TreeMap<Long, Long> sums = new TreeMap<>();
+    sums(history).forEach(range -> sums.put(range.least, range.most));
     List<String> wrong = new ArrayList<>();
     if (finals.isEmpty()) {
       wrong.add("no read was called when all additions had ended: nothing can be said");
     }
     for (Operation<Input, Long> read : finals) {
-      boolean isPossible =
-          sums.size() < MOST_SUMS
-              ? sums.contains(read.output())
-              : sums.first() <= read.output() && read.output() <= sums.last();
-      if (!isPossible) {
-        String range = sums.first() + (sums.size() == 1 ? "" : " to " + sums.last());
+      Map.Entry<Long, Long> below = sums.floorEntry(read.output());
+      if (below == null || below.getValue() < read.output()) {
+        long most = sums.lastEntry().getValue();
+        String range = sums.firstKey() + (sums.firstKey() == most ? "" : " to " + most);
         wrong.add(read + ": the sum is " + range);
       }
     }
     return wrong;
   }
 
-  private static TreeSet<Long> sums(History<Input, Long> history) {
+  private static List<Range> sums(History<Input, Long> history) {
     long acknowledged =
         history.stream()
             .filter(one -> !one.input().isRead() && one.outcome() == Outcome.OK)
             .mapToLong(add -> add.input().amount())
             .sum();
-    TreeSet<Long> sums = new TreeSet<>(List.of(acknowledged));
+    List<Range> sums = List.of(new Range(acknowledged, acknowledged));
     for (Operation<Input, Long> add : history) {
       if (!add.input().isRead() && add.outcome() == Outcome.UNKNOWN) {
-        TreeSet<Long> more = new TreeSet<>();
-        boolean isLarge = sums.size() >= MOST_SUMS;
-        for (long sum : sums) {
-          more.add(sum + add.input().amount());
-          if (!isLarge || sum == sums.first() || sum == sums.last()) {
-            more.add(sum);
-          }
-        }
-        sums = more;
+        sums = withAndWithout(sums, add.input().amount());
       }
     }
     return sums;
+  }
+
+  private static List<Range> withAndWithout(List<Range> sums, long amount) {
+    List<Range> all = new ArrayList<>(sums);
+    sums.forEach(range -> all.add(new Range(range.least + amount, range.most + amount)));
+    all.sort(Comparator.comparingLong(Range::least));
+    List<Range> merged = new ArrayList<>();
+    Range open = all.get(0);
+    for (Range next : all) {
+      if (next.least <= open.most || next.least - 1 == open.most || sums.size() >= MOST_RANGES) {
+        open = new Range(open.least, Math.max(open.most, next.most));
+      } else {
+        merged.add(open);
+        open = next;
+      }
+    }
+    merged.add(open);
+    return merged;
   }
 }

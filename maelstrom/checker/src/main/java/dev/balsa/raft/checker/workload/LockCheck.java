@@ -6,7 +6,11 @@ import dev.balsa.raft.checker.Operation;
 import dev.balsa.raft.checker.Outcome;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * A lock that ends with a lease, and whose holders are numbered, so that what it protects can tell
@@ -44,22 +48,29 @@ public final class LockCheck {
     List<Operation<Input, Output>> holders = done(history, Input.LOCK);
     List<Operation<Input, Output>> writes = new ArrayList<>(done(history, Input.WRITE));
     writes.sort(Comparator.comparingLong(write -> write.output().revision()));
-    for (Operation<Input, Output> first : holders) {
-      for (Operation<Input, Output> then : holders) {
-        if (first.id() < then.id() && first.output().fence() == then.output().fence()
-            || first.precedes(then) && first.output().fence() > then.output().fence()) {
-          wrong.add("fences do not rise: " + first + ", then " + then);
-        } else if (first.output().fence() < then.output().fence()
-            && !then.precedes(first)
-            && then.end().nanos() - first.call().nanos() < first.output().ttlNanos()
-            && !isGivenBack(history, first, then)) {
-          wrong.add("two holders at once: " + first + " and " + then);
-        }
+    TreeMap<Long, Operation<Input, Output>> byEnd = new TreeMap<>();
+    holders.forEach(holder -> byEnd.put(holder.deadline(), holder));
+    // By the end of each lock request, the holder with the highest fence until then.
+    TreeMap<Long, Operation<Input, Output>> highest = new TreeMap<>();
+    for (Operation<Input, Output> holder : byEnd.values()) {
+      if (highest.isEmpty() || fence(highest.lastEntry().getValue()) < fence(holder)) {
+        highest.put(holder.deadline(), holder);
       }
-      for (Operation<Input, Output> write : writes) {
-        if (first.precedes(write) && write.output().fence() < first.output().fence()) {
-          wrong.add("a write with an old fence: " + write + " after " + first);
-        }
+    }
+    Map<Long, Operation<Input, Output>> byFence = new HashMap<>();
+    for (Operation<Input, Output> then : holders) {
+      Operation<Input, Output> same = byFence.putIfAbsent(fence(then), then);
+      var before = highest.lowerEntry(then.call().event());
+      if (same != null || (before != null && fence(before.getValue()) > fence(then))) {
+        wrong.add(
+            "fences do not rise: " + (same != null ? same : before.getValue()) + ", then " + then);
+      }
+    }
+    findOverlaps(history, byEnd, wrong);
+    for (Operation<Input, Output> write : writes) {
+      var before = highest.lowerEntry(write.call().event());
+      if (before != null && fence(write) < fence(before.getValue())) {
+        wrong.add("a write with an old fence: " + write + " after " + before.getValue());
       }
     }
     for (int i = 1; i < writes.size(); i++) {
@@ -76,21 +87,41 @@ public final class LockCheck {
         .toList();
   }
 
-  /** Whether the first one may have given the lock back before the next one knew that it had it. */
-  private static boolean isGivenBack(
+  private static long fence(Operation<Input, Output> one) {
+    return one.output().fence();
+  }
+
+  /** Compares each holder with those that got the lock before it can have been given back. */
+  private static void findOverlaps(
       History<Input, Output> history,
-      Operation<Input, Output> first,
-      Operation<Input, Output> then) {
-    return history.stream()
-        .filter(one -> one.input() == Input.UNLOCK)
-        .filter(
-            one ->
-                one.outcome() == Outcome.UNKNOWN
-                    || one.outcome() == Outcome.OK
-                        && one.output().fence() == first.output().fence())
-        .anyMatch(
-            one ->
-                one.call().event() > first.call().event()
-                    && one.call().event() < then.end().event());
+      TreeMap<Long, Operation<Input, Output>> byEnd,
+      List<String> wrong) {
+    // The calls of unlocks by fence. One of unknown outcome has none, and may be any holder's.
+    Map<Long, TreeSet<Long>> unlocks = new HashMap<>();
+    for (Operation<Input, Output> one : history) {
+      if (one.input() == Input.UNLOCK && one.outcome() != Outcome.FAILED) {
+        Long fence = one.outcome() == Outcome.OK ? fence(one) : null;
+        unlocks.computeIfAbsent(fence, ignored -> new TreeSet<>()).add(one.call().event());
+      }
+    }
+    for (Operation<Input, Output> first : byEnd.values()) {
+      long call = first.call().event();
+      long givenBack =
+          Math.min(next(unlocks.get(null), call), next(unlocks.get(fence(first)), call));
+      for (Operation<Input, Output> then : byEnd.subMap(call, givenBack).values()) {
+        if (then.call().nanos() - first.call().nanos() >= first.output().ttlNanos()) {
+          break;
+        }
+        if (fence(first) < fence(then)
+            && then.end().nanos() - first.call().nanos() < first.output().ttlNanos()) {
+          wrong.add("two holders at once: " + first + " and " + then);
+        }
+      }
+    }
+  }
+
+  private static long next(TreeSet<Long> events, long after) {
+    Long next = events == null ? null : events.higher(after);
+    return next == null ? Long.MAX_VALUE : next;
   }
 }

@@ -139,10 +139,11 @@ public final class WatchCheck {
       }
     }
     List<Version> wanted = new ArrayList<>();
-    log.subMap(watch.start, true, Math.max(watch.start, watch.told()), true)
+    long last = watch.told();
+    log.subMap(watch.start, true, Math.max(watch.start, last), true)
         .values()
         .forEach(revision -> wanted.addAll(revision.values()));
-    wanted.removeIf(version -> version.revision > watch.told() || !watch.interest.test(version));
+    wanted.removeIf(version -> version.revision > last || !watch.interest.test(version));
     compare(told, wanted);
   }
 

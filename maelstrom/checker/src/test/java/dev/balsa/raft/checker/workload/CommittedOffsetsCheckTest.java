@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.checker.Recorder;
 import dev.balsa.raft.checker.workload.CommittedOffsetsCheck.Input;
+import java.util.AbstractMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class CommittedOffsetsCheckTest {
@@ -85,5 +87,26 @@ class CommittedOffsetsCheckTest {
     assertThat(wrong()).isEmpty();
     list(Map.of("k", 9L));
     assertThat(wrong()).hasSize(1);
+  }
+
+  @Test
+  void aListDoesNotRereadEveryCommit() {
+    AtomicInteger looks = new AtomicInteger();
+    Recorder<Input, Map<String, Long>> recorder = new Recorder<>();
+    for (long offset = 0; offset < 1_000; offset++) {
+      Map<String, Long> offsets = Map.of("log", offset);
+      Map<String, Long> counted =
+          new AbstractMap<>() {
+            @Override
+            public Set<Entry<String, Long>> entrySet() {
+              looks.incrementAndGet();
+              return offsets.entrySet();
+            }
+          };
+      recorder.call(0, 0, new Input(counted, null)).ok(0, Map.of());
+      recorder.call(0, 0, Input.list(Set.of("log"))).ok(0, offsets);
+    }
+    assertThat(CommittedOffsetsCheck.checkEventually(recorder.history(), one -> false)).isEmpty();
+    assertThat(looks.get()).isLessThan(2_000);
   }
 }
