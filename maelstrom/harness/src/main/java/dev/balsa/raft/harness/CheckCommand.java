@@ -8,11 +8,13 @@ import dev.balsa.raft.harness.json.Json;
 import dev.balsa.raft.harness.report.StoredResults;
 import dev.balsa.raft.harness.workload.Consistency;
 import dev.balsa.raft.harness.workload.Settings;
+import dev.balsa.raft.harness.workload.Verdict;
 import dev.balsa.raft.harness.workload.Workload;
 import dev.balsa.raft.harness.workload.Workloads;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.NullMarked;
@@ -80,11 +82,18 @@ final class CheckCommand implements Callable<Integer> {
       throw new IOException(file + ": no such file, or it is not readable");
     }
     StoredResults results;
-    try {
-      results = judge(file, resultsBeside(file));
+    try (CheckProgress ticker = new CheckProgress(spec.commandLine().getErr(), "reading")) {
+      results = judge(file, resultsBeside(file), ticker);
     } catch (OutOfMemoryError e) {
       // Uncaught, this would exit with 1, which means invalid.
-      throw new IOException(file + ": out of memory; raise -Xmx in BALSA_JAVA_OPTS", e);
+      spec.commandLine().getOut().println(Verdict.UNKNOWN.jepsenLine());
+      List<String> options = new ArrayList<>();
+      for (var option : spec.commandLine().getParseResult().matchedOptionsSet()) {
+        option
+            .originalStringValues()
+            .forEach(value -> options.add(option.longestName() + "=" + value));
+      }
+      throw new IOException(file + ": out of memory; " + Heap.remedy(file, path, options), e);
     }
     results.print(spec.commandLine().getOut());
     if (report != null) {
@@ -101,7 +110,7 @@ final class CheckCommand implements Callable<Integer> {
     };
   }
 
-  private StoredResults judge(Path file, JsonNode run) throws IOException {
+  private StoredResults judge(Path file, JsonNode run, CheckProgress ticker) throws IOException {
     if (report != null
         && !run.isEmpty()
         && Files.exists(report)
@@ -125,7 +134,7 @@ final class CheckCommand implements Callable<Integer> {
       // Reports a misspelled name before the file is blamed for not fitting it.
       workload(name, settings);
     }
-    return check(file, read(file, name, run.isEmpty()), settings, least, run);
+    return check(file, read(file, name, run.isEmpty()), settings, least, run, ticker);
   }
 
   private static StoredHistory read(Path file, String name, boolean mayAssumeFinalReads)
@@ -138,10 +147,17 @@ final class CheckCommand implements Callable<Integer> {
   }
 
   private static StoredResults check(
-      Path file, StoredHistory stored, Settings settings, double least, JsonNode run)
+      Path file,
+      StoredHistory stored,
+      Settings settings,
+      double least,
+      JsonNode run,
+      CheckProgress ticker)
       throws IOException {
     try {
-      return new StoredResults(stored, workload(stored.workload(), settings), least, run);
+      Workload workload = workload(stored.workload(), settings);
+      ticker.enter("checking", workload::progress);
+      return new StoredResults(stored, workload, least, run);
     } catch (RuntimeException e) {
       throw new IOException(
           file + ": cannot be checked as the workload " + stored.workload() + " (-w): " + e, e);

@@ -204,7 +204,14 @@ abstract class TestCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     require(testCount >= 1, "--test-count is at least 1");
     for (int i = 0; i < testCount; i++) {
-      Results results = new TestRun(plan(seed + i), spec.commandLine().getErr()).run();
+      Results results;
+      try {
+        results = new TestRun(plan(seed + i), spec.commandLine().getErr()).run();
+      } catch (OutOfMemoryError e) {
+        // Uncaught, this would exit with 1, which means invalid.
+        throw new IOException(
+            "out of memory; raise -Xmx in BALSA_JAVA_OPTS, or lower --time-limit", e);
+      }
       PrintWriter out = spec.commandLine().getOut();
       results.report().toPrettyString().lines().map(Json::printable).forEach(out::println);
       results.reasons().forEach(reason -> out.println("maelstrom: " + reason));

@@ -17,9 +17,11 @@ import dev.balsa.raft.harness.report.Store;
 import dev.balsa.raft.harness.workload.FinalReads;
 import dev.balsa.raft.harness.workload.Findings;
 import dev.balsa.raft.harness.workload.Recording;
+import dev.balsa.raft.harness.workload.Verdict;
 import dev.balsa.raft.harness.workload.Workload;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -48,6 +50,7 @@ public final class TestRun {
   private Nemesis nemesis;
   private volatile int finalReads;
   private volatile boolean isComplete;
+  private volatile boolean isHeapFull;
 
   /** A test; {@code progress} is told how far it is. */
   public TestRun(Plan plan, PrintWriter progress) {
@@ -98,9 +101,7 @@ public final class TestRun {
       }
       cluster.finish();
       progress.println("checking " + recorder.history().size() + " operations");
-      Results results = judge(begin);
-      store.write(results, plan);
-      return results;
+      return storeAndJudge(store, begin);
     } finally {
       stopQuietly();
       Runtime.getRuntime().removeShutdownHook(killer);
@@ -158,6 +159,7 @@ public final class TestRun {
       Worker worker = new Worker(shared, client, plan.names().get(i % plan.nodes()), i);
       workers.add(start("client " + i, worker));
     }
+    start("heap", this::endWhenHeapIsFull);
     start("progress", () -> tellProgress(begin));
     nemesis.run(deadline);
     TimeUnit.NANOSECONDS.sleep(deadline - System.nanoTime());
@@ -187,26 +189,73 @@ public final class TestRun {
     finalReads = answered;
   }
 
-  private Results judge(long begin) {
-    long judged = System.nanoTime();
+  /** Ends the run while there is still memory to store its history. */
+  private void endWhenHeapIsFull() {
+    try {
+      Heap.awaitFull();
+      isHeapFull = true;
+      cluster.diagnostics().endTest();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private Results storeAndJudge(Store store, long begin) throws IOException {
+    try (CheckProgress ticker = new CheckProgress(progress, "storing the history")) {
+      Recording recording = recording();
+      Path file = store.writeHistory(recording, nemesis, begin, plan);
+      String remedy = Heap.remedy(file, store.directory(), List.of());
+      ticker.enter("checking", workload::progress);
+      long judged = System.nanoTime();
+      Findings findings = judge(recording, remedy);
+      long analysis = System.nanoTime() - judged;
+      ticker.enter("writing the report", () -> "");
+      Results results;
+      try {
+        results = Results.of(plan, recording, findings, cluster, nemesis, begin, analysis);
+      } catch (OutOfMemoryError e) {
+        throw new IOException("out of memory; " + remedy, e);
+      }
+      try {
+        store.write(results, plan);
+      } catch (OutOfMemoryError e) {
+        progress.println(
+            "maelstrom: warning: no memory for all report files; raise -Xmx in BALSA_JAVA_OPTS");
+      }
+      return results;
+    }
+  }
+
+  private Recording recording() {
     History<ObjectNode, ObjectNode> history = recorder.history();
     Map<Integer, ObjectNode> replies = new HashMap<>();
     history.stream()
         .filter(one -> errors.containsKey(one.input()))
         .forEach(one -> replies.put(one.id(), errors.get(one.input())));
-    Recording recording = new Recording(history, replies);
-    Findings findings = recording.judge(workload);
+    return new Recording(history, replies);
+  }
+
+  private static Findings unknown(String reason) {
+    return new Findings(Verdict.UNKNOWN, Json.object().put("failure", reason), null);
+  }
+
+  private Findings judge(Recording recording, String remedy) {
+    if (isHeapFull && !isComplete) {
+      return unknown("the run ended early because its history filled the heap; " + remedy);
+    }
+    Findings findings;
+    try {
+      findings = recording.judge(workload);
+    } catch (OutOfMemoryError e) {
+      findings = unknown("the checker ran out of memory; " + remedy);
+    }
     if (workload.finalReads() != null) {
       findings = findings.withFinalReads(finalReads, plan.nodes());
       if (finalReads == 0 && plan.subject() == Subject.KEY_VALUE) {
         findings = findings.withoutFinalReads();
       }
     }
-    if (!isComplete) {
-      findings = findings.incomplete();
-    }
-    long analysis = System.nanoTime() - judged;
-    return Results.of(plan, recording, findings, cluster, nemesis, begin, analysis);
+    return isComplete ? findings : findings.incomplete();
   }
 
   private void tellProgress(long begin) {

@@ -43,6 +43,8 @@ public record Results(
     List<Journal.Entry> messages,
     long begin,
     String picture) {
+  private static final String LONGER_RUN = "; see the nodes' logs, or raise --time-limit";
+
   /** Counts, and puts everything together. */
   public static Results of(
       Plan plan,
@@ -95,21 +97,19 @@ public record Results(
     problems.forEach((node, problem) -> reasons.add(node + " " + problem));
     JsonNode first = workload.has("failure") ? workload.get("failure") : workload.at("/errors/0");
     if (first.isTextual()) {
+      String reason = String.join(" ", first.asText().lines().limit(2).map(String::strip).toList());
+      // The reason for an unknown verdict ends with its remedy, which must not be cut off.
       reasons.add(
-          Json.excerpt(
-              String.join(" ", first.asText().lines().limit(2).map(String::strip).toList())));
+          findings.verdict() == Verdict.UNKNOWN ? Json.printable(reason) : Json.excerpt(reason));
     }
     if (reasons.isEmpty()) {
       reasons.addAll(unanswered);
       if (faults != Verdict.VALID) {
         reasons.add("no requested fault happened; raise --time-limit");
       }
-      if (workload.has("undecided")) {
-        reasons.add("the linearizability search gave up; lower --concurrency or --rate");
-      }
       int finalReads = workload.path("final-reads").asInt(plan.nodes());
       if (finalReads < plan.nodes()) {
-        reasons.add(finalReads + " of " + plan.nodes() + " nodes answered the final reads");
+        reasons.add(missingFinalReads(finalReads, plan.nodes()));
       }
     }
     if (available != Verdict.VALID) {
@@ -153,6 +153,13 @@ public record Results(
     return end;
   }
 
+  static String missingFinalReads(int answered, int nodes) {
+    return answered
+        + " of "
+        + nodes
+        + " nodes answered the final reads; see the nodes' logs, or raise --recovery-time";
+  }
+
   /** A run in which some kind of request never succeeded shows nothing. */
   static List<String> unanswered(Recording recording, Workload workload, String silence) {
     History<ObjectNode, ObjectNode> history = recording.history();
@@ -173,11 +180,11 @@ public record Results(
                 .findFirst()
                 .map(error -> "the first reply was " + Json.excerpt(error))
                 .orElse(silence);
-        reasons.add("no " + kind + " request succeeded; " + cause);
+        reasons.add("no " + kind + " request succeeded; " + cause + LONGER_RUN);
       }
     }
     if (reasons.isEmpty() && history.count(Outcome.OK) == 0) {
-      reasons.add("no request succeeded");
+      reasons.add("no request succeeded" + LONGER_RUN);
     }
     return reasons;
   }

@@ -69,23 +69,32 @@ public final class Store {
     return directory;
   }
 
+  /** Writes the history, before a check that may not finish. Returns the file for a later check. */
+  public Path writeHistory(Recording recording, Nemesis nemesis, long begin, Plan plan)
+      throws IOException {
+    writeLines(recording, nemesis, begin);
+    write("plan.txt", plan + "\n");
+    return directory.resolve("history.jsonl");
+  }
+
   /** Writes what people look at. */
   public void write(Results results, Plan plan) throws IOException {
+    if (!Files.exists(directory.resolve("history.jsonl"))) {
+      writeHistory(results.recording(), results.nemesis(), results.begin(), plan);
+    }
     write("results.json", results.report().toPrettyString() + "\n");
     write("results.edn", Edn.of(results.report()));
-    write("plan.txt", plan + "\n");
-    write("latency.svg", new LatencyPlot(results).draw());
-    write("rate.svg", new RatePlot(results).draw());
-    write("timeline.html", Timeline.html(results, plan));
-    writeHistory(results);
+    if (results.picture() != null) {
+      write("failure.html", results.picture());
+    }
     if (plan.subject() == Subject.MAELSTROM) {
       try (BufferedWriter out = open("history.edn")) {
         JepsenWriter.write(results.recording(), results.begin(), out);
       }
     }
-    if (results.picture() != null) {
-      write("failure.html", results.picture());
-    }
+    write("latency.svg", new LatencyPlot(results).draw());
+    write("rate.svg", new RatePlot(results).draw());
+    write("timeline.html", Timeline.html(results, plan));
   }
 
   private BufferedWriter open(String name) throws IOException {
@@ -94,29 +103,29 @@ public final class Store {
   }
 
   /** A line for each operation and each fault. */
-  private void writeHistory(Results results) throws IOException {
+  private void writeLines(Recording recording, Nemesis nemesis, long begin) throws IOException {
     try (BufferedWriter out = open("history.jsonl")) {
-      for (Operation<ObjectNode, ObjectNode> one : results.history()) {
+      for (Operation<ObjectNode, ObjectNode> one : recording.history()) {
         ObjectNode line = Json.object().put("index", one.id()).put("process", one.process());
-        line.put("time", one.call().nanos() - results.begin());
+        line.put("time", one.call().nanos() - begin);
         if (one.end() != null) {
-          line.put("end", one.end().nanos() - results.begin());
+          line.put("end", one.end().nanos() - begin);
         }
         line.put("outcome", one.outcome().name().toLowerCase(Locale.ROOT));
         line.set("request", one.input());
         line.set("answer", one.output());
-        if (results.recording().errors().containsKey(one.id())) {
-          line.set("error", results.recording().errors().get(one.id()));
+        if (recording.errors().containsKey(one.id())) {
+          line.set("error", recording.errors().get(one.id()));
         }
         if (Recording.isFinal(one)) {
           line.put("final", true);
         }
         out.write(line + "\n");
       }
-      for (Nemesis.Event event : results.nemesis().events()) {
+      for (Nemesis.Event event : nemesis.events()) {
         ObjectNode line = Json.object().put("process", "nemesis").put("fault", event.fault());
-        line.put("what", event.what()).put("time", event.begin() - results.begin());
-        out.write(line.put("end", event.end() - results.begin()) + "\n");
+        line.put("what", event.what()).put("time", event.begin() - begin);
+        out.write(line.put("end", event.end() - begin) + "\n");
       }
     }
   }

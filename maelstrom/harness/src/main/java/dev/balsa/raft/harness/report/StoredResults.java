@@ -50,7 +50,8 @@ public final class StoredResults {
       recording = late;
       judged = late.judge(workload).incomplete();
       reasons.add(
-          "unmarked reads within 1 s of the last write may be stale, and were not checked as final");
+          "unmarked reads within 1 s of the last write may be stale, and were not checked as final;"
+              + " read later, and mark those reads :final? true");
     }
     history = recording.history();
     findings = workload.finalReads() == null ? judged : withFinalReads(judged, stored, run);
@@ -89,7 +90,9 @@ public final class StoredResults {
           "the run's results.json reports " + Json.excerpt(run.get("nodes")));
     }
     if (run.at("/nemesis/valid?").isTextual()) {
-      include(Verdict.UNKNOWN, "the run's results.json reports that no requested fault happened");
+      include(
+          Verdict.UNKNOWN,
+          "the run's results.json reports that no requested fault happened; raise --time-limit");
     }
     stored.warnings().forEach(report.putArray("warnings")::add);
     stored.warnings().forEach(warning -> reasons.add("warning: " + warning));
@@ -100,7 +103,8 @@ public final class StoredResults {
     if (history.stream().filter(Recording::isFinal).anyMatch(Recording::isUnrecorded)) {
       reasons.add(
           (judged.verdict() == Verdict.VALID ? "the recorded results are consistent, but " : "")
-              + "the file lacks results of the final polls, so lost records cannot be ruled out");
+              + "the file lacks results of the final polls, so lost records cannot be ruled out;"
+              + " record the results of all polls");
       return judged.incomplete();
     }
     Map<Long, Outcome> last = new HashMap<>();
@@ -115,7 +119,7 @@ public final class StoredResults {
     if (last.isEmpty() && stored.isJepsen() && run.isEmpty()) {
       reasons.add("the history has no final reads; if the run finished, mark them :final? true");
     } else if (answered < readers) {
-      reasons.add(answered + " of " + readers + " nodes answered the final reads");
+      reasons.add(Results.missingFinalReads(answered, readers));
     }
     Findings counted = judged.withFinalReads(answered, readers);
     return answered == 0 && Workloads.KEY_VALUE.names().contains(stored.workload())
@@ -154,7 +158,14 @@ public final class StoredResults {
   /** Prints the report, the reasons and a summary line, as a test does. */
   public void print(PrintWriter out) {
     report.toPrettyString().lines().map(Json::printable).forEach(out::println);
-    reasons.forEach(reason -> out.println("maelstrom: " + Json.excerpt(reason)));
+    // The reason for an unknown verdict ends with its remedy, which must not be cut off.
+    reasons.forEach(
+        reason ->
+            out.println(
+                "maelstrom: "
+                    + (verdict == Verdict.UNKNOWN
+                        ? Json.printable(reason)
+                        : Json.excerpt(reason))));
     out.println(verdict.jepsenLine());
     out.println(
         verdict + ": " + history.size() + " operations, " + history.count(Outcome.OK) + " ok");

@@ -56,6 +56,7 @@ final class Authorization implements Workload {
 
   private int lastPassword;
   private long requests;
+  private volatile String progress = "";
 
   Authorization(Settings settings) {
     this.keys = settings.keys();
@@ -110,6 +111,11 @@ final class Authorization implements Workload {
 
   @Override
   public Findings check(History<ObjectNode, ObjectNode> history) {
-    return LinearizableKeyValue.check(new Registers(), history);
+    return LinearizableKeyValue.check(new Registers(), history, text -> progress = text);
+  }
+
+  @Override
+  public String progress() {
+    return progress;
   }
 }

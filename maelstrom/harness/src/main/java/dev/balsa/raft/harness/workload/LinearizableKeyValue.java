@@ -13,6 +13,8 @@ import dev.balsa.raft.checker.Operation;
 import dev.balsa.raft.harness.json.Json;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /** Reads, writes and swaps of single keys are linearizable. */
@@ -23,6 +25,9 @@ final class LinearizableKeyValue implements Workload {
   private static final int VALUES = 5;
 
   private static final Budget SHRINKING = Budget.STANDARD.steps(5_000_000).bytes(64L << 20);
+
+  /** A longer history gets more steps, so that length alone does not make it undecided. */
+  private static final long STEPS_PER_OPERATION = 200;
 
   private static final int NO_SUCH_KEY = 20;
   private static final int MISMATCH = 22;
@@ -71,6 +76,7 @@ final class LinearizableKeyValue implements Workload {
   private final int keys;
   private final boolean ownReads;
   private long requests;
+  private volatile String progress = "";
 
   LinearizableKeyValue(Settings settings) {
     this.keys = settings.keys();
@@ -118,19 +124,49 @@ final class LinearizableKeyValue implements Workload {
 
   @Override
   public Findings check(History<ObjectNode, ObjectNode> history) {
-    return check(new Registers(), history);
+    return check(new Registers(), history, text -> progress = text);
+  }
+
+  @Override
+  public String progress() {
+    return progress;
   }
 
   /** Whether a history is linearizable by this model. */
   static Findings check(
-      Model<JsonNode, ObjectNode, ObjectNode> model, History<ObjectNode, ObjectNode> history) {
-    var report = Linearizability.check(model, history);
+      Model<JsonNode, ObjectNode, ObjectNode> model,
+      History<ObjectNode, ObjectNode> history,
+      Consumer<String> progress) {
+    long maxSteps = Budget.STANDARD.maxSteps() + STEPS_PER_OPERATION * history.size();
+    AtomicLong thousands = new AtomicLong();
+    Budget budget =
+        Budget.STANDARD
+            .steps(maxSteps)
+            .until(
+                () -> {
+                  progress.accept(
+                      "about "
+                          + thousands.incrementAndGet() * 1_000
+                          + " of at most "
+                          + maxSteps
+                          + " steps");
+                  return false;
+                });
+    var report = Linearizability.check(model, history, budget);
     ObjectNode details = Json.object().put("key-count", report.parts());
     details.put("steps", report.steps());
     return switch (report.verdict()) {
       case LINEARIZABLE -> new Findings(Verdict.VALID, details);
-      case UNDECIDED ->
-          new Findings(Verdict.UNKNOWN, details.put("undecided", report.undecided().size()));
+      case UNDECIDED -> {
+        String limit =
+            report.steps() > maxSteps ? maxSteps + " steps" : (budget.maxBytes() >> 20) + " MiB";
+        String reason =
+            "the linearizability search gave up on %d of %d keys at its limit of %s;"
+                + " run the test with a lower --concurrency or --rate, or a higher --key-count";
+        details.put("undecided", report.undecided().size());
+        details.put("failure", reason.formatted(report.undecided().size(), report.parts(), limit));
+        yield new Findings(Verdict.UNKNOWN, details);
+      }
       case VIOLATION ->
           new Findings(
               Verdict.INVALID,

@@ -138,7 +138,8 @@ final class Transactions implements Workload {
     if (findings.verdict() == Verdict.VALID
         && anomalies.stream().anyMatch(anomaly -> sufficient.forbids(anomaly.kind()))) {
       String reason =
-          "the history satisfies %s but not %s; the checker cannot decide %s, which lies between"
+          ("the history satisfies %s but not %s; the checker cannot decide %s, which lies between;"
+                  + " name one of those two with --consistency-models")
               .formatted(
                   settings.consistency().weakest(), sufficient, settings.consistency().name());
       return new Findings(Verdict.UNKNOWN, findings.details().put("failure", reason));

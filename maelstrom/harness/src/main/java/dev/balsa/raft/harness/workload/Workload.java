@@ -54,6 +54,11 @@ public interface Workload {
     return false;
   }
 
+  /** How far a running {@link #check} is; empty if it cannot say. Any thread may call this. */
+  default String progress() {
+    return "";
+  }
+
   /** Judges what clients were told, the final reads among it. */
   Findings check(History<ObjectNode, ObjectNode> history);
 }
