@@ -37,6 +37,15 @@ abstract class History {
     return 1;
   }
 
+  /** How many versions it has. Takes logarithmic time. */
+  int size() {
+    int size = 0;
+    for (History cell = this; cell != null; cell = cell.shortcut()) {
+      size += cell.span();
+    }
+    return size;
+  }
+
   /** The version that was in force at {@code revision}: perhaps a tombstone, or null for none. */
   KeyVersion at(long revision) {
     History cell = this;

@@ -48,7 +48,8 @@ public final class Store {
    * Frees what compactions have given up, a step of it: compaction itself takes no time, and its
    * cleaning never holds up writes for long.
    *
-   * @param maxWrites how many entries of the log to look at
+   * @param maxWrites how many entries of the log to look at; a key with a long history counts as
+   *     several
    * @return whether there is more to do
    */
   public synchronized boolean trim(int maxWrites) {

@@ -207,6 +207,9 @@ public final class Writer {
    * so it walks the part of the log that the compaction has cut off.
    */
   private final class Trim {
+    /** Copying this many versions of a key takes about as long as trimming a short history. */
+    private static final int VERSIONS_PER_WRITE = 64;
+
     private final RevisionLog cut;
     private final int end;
     private int next;
@@ -224,22 +227,21 @@ public final class Writer {
     }
 
     int run(int maxWrites) {
-      int last = Math.min(end, next + maxWrites);
-      int seen = last - next;
-      for (; next < last; next++) {
+      int spent = 0;
+      for (; next < end && spent < maxWrites; next++) {
         byte[] key = cut.get(next).key();
-        if (!done.contains(ByteBuffer.wrap(key))) {
-          trim(key);
+        History history = done.contains(ByteBuffer.wrap(key)) ? null : tree.get(key);
+        spent++;
+        if (history != null) {
+          // Writes wait for this step, so it must not copy the long histories of many keys.
+          spent += history.size() / VERSIONS_PER_WRITE;
+          trim(key, history);
         }
       }
-      return seen;
+      return spent;
     }
 
-    private void trim(byte[] key) {
-      History history = tree.get(key);
-      if (history == null) {
-        return;
-      }
+    private void trim(byte[] key, History history) {
       History left = history.compacted(compactRevision);
       // Only long histories are remembered: a set of all keys would be as large as the store.
       if (left != null && left.older() != null && left.older().older() != null) {

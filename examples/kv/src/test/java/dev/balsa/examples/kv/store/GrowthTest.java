@@ -88,6 +88,24 @@ class GrowthTest {
     assertThat(steps).isZero();
   }
 
+  @Test
+  void aStepOfTrimmingCopiesFewLongHistories() {
+    store.write(
+        writer -> {
+          for (int i = 0; i < 20 * 640; i++) {
+            writer.put(key(i % 20), key(0), 0);
+            writer.commit();
+          }
+          writer.compact(State.FIRST_REVISION + 2 * 20);
+        });
+    long before = store.state().footprint();
+    long oneVersion = store.state().get(key(0), store.state().revision()).footprint();
+    assertThat(store.trim(40)).isTrue();
+    assertThat((before - store.state().footprint()) / oneVersion).as("keys trimmed").isEqualTo(4);
+    assertThat(store.trim(Integer.MAX_VALUE)).isFalse();
+    assertThat(store.state().footprint()).isEqualTo(before - 20 * oneVersion);
+  }
+
   /** A cell that counts how often its version is read. */
   private final class Counted extends History {
     private final History cell;
