@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.balsa.examples.kv.Main;
 import dev.balsa.examples.kv.conformance.OurMembers;
+import dev.balsa.examples.kv.e2e.Shell;
 import dev.balsa.examples.kv.proto.ClusterGrpc;
 import dev.balsa.examples.kv.proto.KVGrpc;
 import dev.balsa.examples.kv.proto.LeaseGrantRequest;
@@ -23,6 +25,7 @@ import dev.balsa.examples.kv.proto.WatchCreateRequest;
 import dev.balsa.examples.kv.proto.WatchGrpc;
 import dev.balsa.examples.kv.proto.WatchRequest;
 import dev.balsa.examples.kv.proto.WatchResponse;
+import dev.balsa.raft.wal.OfflineRecovery;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
@@ -202,6 +205,45 @@ class RestorationTest {
     assertThat(end.getCompactRevision()).isEqualTo(1003);
     put(restored, "b", "3", 0);
     assertThat(all(restored).getKvs(1).getModRevision()).isEqualTo(1004);
+  }
+
+  @Test
+  void onASmallHeapABackupIsRestoredAndAnExportedLogNamesAHeapThatSuffices() throws IOException {
+    OurMembers old = cluster("old", 1);
+    old.startAll();
+    ManagedChannel saved = to(old, 1);
+    for (int i = 0; i < 160; i++) {
+      put(saved, "key" + i, "x".repeat(1 << 18), 0);
+    }
+    Path backup = directory.resolve("backup");
+    save(saved, backup);
+    old.stop(1);
+    Path exported = directory.resolve("exported");
+    OfflineRecovery.of(directory.resolve("old/member-1")).exportBackup(exported);
+
+    assertThat(bumpInAnotherJvm("-Xmx24m", backup).succeeds().out()).contains("revision 1161");
+
+    String advice = bumpInAnotherJvm("-Xmx24m", exported).fails(1).err();
+    assertThat(advice).contains("nothing was changed", "BALSA_JAVA_OPTS=-Xmx");
+    assertThat(directory).isDirectoryNotContaining("glob:**/exported-restored*");
+    String heap = advice.replaceAll("(?s).*(-Xmx\\d+m).*", "$1");
+    assertThat(bumpInAnotherJvm(heap, exported).succeeds().out()).contains("revision 1161");
+  }
+
+  private static Shell.Output bumpInAnotherJvm(String heap, Path file) {
+    return Shell.run(
+        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        heap,
+        "-XX:TieredStopAtLevel=1",
+        "-cp",
+        System.getProperty("java.class.path"),
+        Main.class.getName(),
+        "snapshot",
+        "restore",
+        file.toString(),
+        "--data-dir=" + file + "-restored",
+        "--bump-revision=1000",
+        "--mark-compacted");
   }
 
   @Test

@@ -68,6 +68,13 @@ class JvmOptionsTest {
   }
 
   @Test
+  void theSnapshotCommandSurvivesAFullHeapToNameTheHeapThatItNeeds() throws IOException {
+    assertThat(run("BALSA_JAVA_OPTS=", KV, "snapshot"))
+        .contains("snapshot")
+        .doesNotContain("-XX:+ExitOnOutOfMemoryError");
+  }
+
+  @Test
   void adminToolKeepsTheOptimizingCompilerOnlyToMoveData() throws IOException {
     String tool = "examples/integrations/admin/bin/balsa-admin";
     assertThat(run("BALSA_JAVA_OPTS=", tool, "status")).contains(QUICK);
