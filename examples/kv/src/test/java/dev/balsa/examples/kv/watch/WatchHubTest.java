@@ -486,6 +486,19 @@ class WatchHubTest {
   }
 
   @Test
+  void aReplayFromTheCompactRevisionIsTheSameBeforeAndAfterTrimming() {
+    // Trimming removes the first of these two writes from the history, but not from the log.
+    compact(put("1", "a", "a"));
+    put("1", "b", "c", "d");
+    stream.create(creation("a", 2));
+    turnUntilIdle();
+    store.trim(Integer.MAX_VALUE);
+    stream.create(creation("a", 2));
+    turnUntilIdle();
+    assertThat(toldTo(1)).hasSize(2).isEqualTo(toldTo(0));
+  }
+
+  @Test
   void aStalledStreamCostsOneStepAndItsReplayStarvesNoOtherStream() {
     for (int i = 0; i < 5_000; i++) {
       put("1", "a");
