@@ -46,6 +46,7 @@ public final class MemoryTransport implements Transport {
   private volatile boolean answersNoFetch;
   private volatile boolean stallsFetches;
   private volatile boolean corruptsFetches;
+  private volatile Runnable afterChunk = () -> {};
   private volatile Integer reportedFeatureLevel;
   private List<Queued> queued = new ArrayList<>();
   private volatile LogIdentity self;
@@ -296,6 +297,11 @@ public final class MemoryTransport implements Transport {
     stallsFetches = true;
   }
 
+  /** Runs {@code action} after each chunk that this member fetches. */
+  public void afterEachChunk(Runnable action) {
+    afterChunk = action;
+  }
+
   /** Whether one bit flips in each chunk that this member fetches. */
   public void corruptFetches(boolean isOn) {
     corruptsFetches = isOn;
@@ -372,6 +378,7 @@ public final class MemoryTransport implements Transport {
           chunk[0] ^= 1;
         }
         sink.write(chunk, 0, read);
+        afterChunk.run();
       }
       sink.commit();
     }

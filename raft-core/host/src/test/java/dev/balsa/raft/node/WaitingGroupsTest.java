@@ -4,6 +4,8 @@ package dev.balsa.raft.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.health.ApplyProgress;
+import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.message.Replacement;
 import dev.balsa.raft.message.RequestVote;
 import dev.balsa.raft.message.RequestVoteResponse;
@@ -280,10 +282,21 @@ class WaitingGroupsTest {
     }
 
     List<String> seen = new ArrayList<>();
-    joiner.machine().afterRead = () -> joiner.node().snapshotProgress().ifPresent(seen::add);
+    Runnable record = () -> joiner.node().snapshotProgress().ifPresent(seen::add);
+    joiner.transport.afterEachChunk(record);
+    List<ApplyProgress> activity = new ArrayList<>(List.of(HealthAccess.progressOf(joiner.node())));
+    joiner.machine().afterRead =
+        () -> {
+          record.run();
+          activity.add(HealthAccess.progressOf(joiner.node()));
+        };
     three.crash(leader.id);
-    three.tickUntil(() -> !seen.isEmpty());
-    assertThat(seen.get(0)).matches("loading the snapshot at index \\d+: ([1-9]\\d*) of \\1 bytes");
+    three.tickUntil(() -> joiner.machine().restores > 0);
+    String allBytes = " the snapshot at index \\d+: ([1-9]\\d*) of \\1 bytes";
+    assertThat(seen.get(seen.size() - 2)).matches("fetching" + allBytes);
+    assertThat(seen.get(seen.size() - 1)).matches("loading" + allBytes);
+    assertThat(activity.get(0)).isIn(ApplyProgress.PAUSED, ApplyProgress.STOPPED);
+    assertThat(activity.get(1)).isIn(ApplyProgress.ADVANCING, ApplyProgress.CATCHING_UP);
     assertThat(joiner.node().snapshotProgress()).isEmpty();
   }
 

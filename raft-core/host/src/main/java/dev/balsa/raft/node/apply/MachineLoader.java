@@ -4,7 +4,6 @@ package dev.balsa.raft.node.apply;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.HostContext;
-import dev.balsa.raft.node.context.SnapshotProgress;
 import dev.balsa.raft.node.durable.DurableMachine;
 import dev.balsa.raft.node.durable.Marker;
 import dev.balsa.raft.node.sched.HostLogger;
@@ -34,7 +33,7 @@ final class MachineLoader {
 
   private final HostContext context;
   private final long group;
-  private final SnapshotProgress progress;
+  private final GroupHealth health;
   private final StateMachine<?> machine;
 
   /** Null if the state is in memory. */
@@ -54,7 +53,7 @@ final class MachineLoader {
     this.durable = durable;
     this.context = context;
     this.group = health.id();
-    this.progress = health.loading;
+    this.health = health;
     this.machine = machine;
   }
 
@@ -64,9 +63,10 @@ final class MachineLoader {
       return;
     }
     LoadProgress.begin();
-    progress.begin("loading", snapshot.index());
+    health.loading.begin("loading", snapshot.index());
     try (SnapshotStore.Source source = open(snapshot)) {
       loadedBytes = source.size();
+      health.loading.totalBytes = loadedBytes;
       DurableMachine database = durable;
       Marker marker = database == null ? null : Marker.read(source);
       if (database == null) {
@@ -80,12 +80,18 @@ final class MachineLoader {
         }
       } else {
         SnapshotInput.read(
-            source, progress, in -> database.replacer().importSnapshot(in, snapshot.index()));
+            source, this::onRead, in -> database.replacer().importSnapshot(in, snapshot.index()));
       }
     } finally {
       LoadProgress.end();
-      progress.end();
+      health.loading.end();
     }
+  }
+
+  private void onRead(long position) {
+    health.loading.bytes = position;
+    // Otherwise the diagnosis takes a long load for a hang, and advises a restart.
+    health.activity().step(context.clock.nanoTime());
   }
 
   private void restoreOnHeap(SnapshotStore.Source source) throws IOException {
@@ -94,7 +100,7 @@ final class MachineLoader {
       LOG.warn("group {}: {}", group, heapRule(source.size()));
     }
     try {
-      SnapshotInput.read(source, progress, machine::restore);
+      SnapshotInput.read(source, this::onRead, machine::restore);
     } catch (OutOfMemoryError e) {
       OutOfMemoryError explained =
           new OutOfMemoryError(e.getMessage() + "; " + heapRule(source.size()));

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.apply;
 
-import dev.balsa.raft.node.context.SnapshotProgress;
 import dev.balsa.raft.node.sched.LoadProgress;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.StateMachine;
@@ -9,6 +8,7 @@ import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Objects;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -18,34 +18,33 @@ public final class SnapshotInput extends InputStream {
   private static final int BUFFER_BYTES = 64 << 10;
 
   private final SnapshotStore.Source source;
-  private final SnapshotProgress progress;
+  private final LongConsumer onRead;
   private long position;
   private volatile @Nullable IOException failure;
 
-  private SnapshotInput(SnapshotStore.Source source, SnapshotProgress progress) {
+  private SnapshotInput(SnapshotStore.Source source, LongConsumer onRead) {
     this.source = source;
-    this.progress = progress;
+    this.onRead = onRead;
   }
 
   /** Restores the machine, which may close the stream and need not read all of it. */
   public static void restore(StateMachine<?> machine, SnapshotStore.Source source)
       throws IOException {
-    read(source, new SnapshotProgress(), machine::restore);
+    read(source, position -> {}, machine::restore);
   }
 
   /** The payload, without a buffer. Closing it leaves the source open. */
   public static InputStream of(SnapshotStore.Source source) {
-    return new SnapshotInput(source, new SnapshotProgress());
+    return new SnapshotInput(source, position -> {});
   }
 
   interface Reader {
     void read(InputStream in) throws IOException;
   }
 
-  static void read(SnapshotStore.Source source, SnapshotProgress progress, Reader reader)
+  static void read(SnapshotStore.Source source, LongConsumer onRead, Reader reader)
       throws IOException {
-    progress.totalBytes = source.size();
-    SnapshotInput payload = new SnapshotInput(source, progress);
+    SnapshotInput payload = new SnapshotInput(source, onRead);
     int bufferBytes = (int) Math.max(1, Math.min(BUFFER_BYTES, source.size()));
     try (InputStream in = new BufferedInputStream(payload, bufferBytes)) {
       reader.read(in);
@@ -77,7 +76,7 @@ public final class SnapshotInput extends InputStream {
     try {
       int count = source.read(position, buffer, offset, length);
       position += Math.max(0, count);
-      progress.bytes = position;
+      onRead.accept(position);
       LoadProgress.advance();
       return count;
     } catch (IOException e) {
