@@ -41,7 +41,8 @@ module dev.balsa.raft {
       dev.balsa.server;
   exports dev.balsa.raft.service.shape to
       dev.balsa.raft.simulator,
-      dev.balsa.remote;
+      dev.balsa.remote,
+      dev.balsa.server;
   exports dev.balsa.raft.service.snapshot to
       dev.balsa.raft.simulator;
   exports dev.balsa.raft.state to

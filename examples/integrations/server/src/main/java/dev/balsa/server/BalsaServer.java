@@ -23,6 +23,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One member of a replicated service, assembled from settings: its log, its ports for peers and
@@ -68,7 +69,10 @@ public final class BalsaServer<C, R, M extends TypedMachine<C, R>> implements Au
     Objects.requireNonNull(protocol, "protocol");
     Objects.requireNonNull(queries, "queries");
     RequiredModules.checkLibraries();
-    return new Builder<C, R, M>(machine, node -> RemoteServer.of(protocol, node, machine, queries));
+    var builder =
+        new Builder<C, R, M>(machine, node -> RemoteServer.of(protocol, node, machine, queries));
+    builder.training = new Training<>(protocol, machine, queries);
+    return builder;
   }
 
   /**
@@ -187,6 +191,7 @@ public final class BalsaServer<C, R, M extends TypedMachine<C, R>> implements Au
     private final M machine;
     private final Function<RaftNode<Applied<R>>, RemoteServer.Builder> port;
     final ServerSetup<BalsaServer<C, R, M>> setup = new ServerSetup<>(this::startOn);
+    @Nullable Training<C, R, ?, ?, M> training;
     private boolean hasStarted;
 
     private Builder(M machine, Function<RaftNode<Applied<R>>, RemoteServer.Builder> port) {
@@ -243,7 +248,8 @@ public final class BalsaServer<C, R, M extends TypedMachine<C, R>> implements Au
      * server is closed.
      *
      * <p>If the first argument is {@code history} or {@code rewind}, it starts no server, works on
-     * a {@link StoppedMember}, and returns.
+     * a {@link StoppedMember}, and returns. A generated project's {@code run-service} passes {@code
+     * train}, which calls a temporary cluster instead; see {@code docs/4-operate/deployment.md}.
      *
      * <p>A failure ends the process: with code 2 for a wrong setting, 5 if the peers refuse this
      * member's directory for good, and otherwise 1, as for a host name that does not resolve.

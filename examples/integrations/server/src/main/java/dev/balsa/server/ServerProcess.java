@@ -7,6 +7,7 @@ import dev.balsa.server.settings.Setting;
 import dev.balsa.server.settings.SettingException;
 import java.io.IOException;
 import java.net.UnknownHostException;
+import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
@@ -57,6 +58,14 @@ final class ServerProcess {
   }
 
   static int run(BalsaServer.Builder<?, ?, ?> builder, String[] arguments) {
+    if (builder.training != null && arguments.length == 3 && arguments[0].equals("train")) {
+      try {
+        builder.training.run(Path.of(arguments[1]), Integer.parseInt(arguments[2]));
+        return 0;
+      } catch (IOException | RuntimeException e) {
+        return report(e);
+      }
+    }
     return run(
         builder.setup,
         arguments,
