@@ -37,7 +37,7 @@
     <attribute name="to"/>
     <sequential>
       <!-- These are no templates, because generating would give them CRLF line endings on Windows. -->
-      <property name="verbatim" value="deploy/balsa-admin deploy/trial-certificates.sh deploy/trial.sh"/>
+      <property name="verbatim" value="deploy/balsa-admin deploy/jvm.options deploy/run-service deploy/trial-certificates.sh deploy/trial.sh"/>
       <copy todir="@{to}" overwrite="true">
         <fileset dir="${templates.dir}/src/main/shared" includes="${verbatim}"/>
       </copy>

@@ -21,20 +21,15 @@ service_jar() {
 }
 
 # service COMMAND...: runs one of the service's own commands, such as history or rewind.
-service() {
-  local jar
-  jar=$(service_jar) || return
-  java -Xmx768m -jar "$jar" "$@"
-}
+service() { sh "$project/deploy/run-service" "$@"; }
 
 # start_member ID [SETTING...]: starts member 1 to 9, with its data in data/ID and its log in ID.log.
 start_member() {
-  local jar
-  jar=$(service_jar) || return
+  service_jar >/dev/null || return
   # These are variables, so that an argument can override them. A trial must not write into the
   # folder of production's backups.
   BALSA_JOIN=127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103 BALSA_BACKUP_DIR='' \
-    java -Xmx768m -XX:+ExitOnOutOfMemoryError -jar "$jar" \
+    sh "$project/deploy/run-service" \
     --config="$project/deploy/production.properties" --id="$1" --data-dir="data/$1" \
     --peer.bind="127.0.0.1:710$1" --remote.bind="127.0.0.1:720$1" \
     --management.bind="127.0.0.1:740$1" "${@:2}" 2>>"$1.log" &

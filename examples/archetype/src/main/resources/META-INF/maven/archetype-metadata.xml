@@ -34,6 +34,8 @@
       <directory>deploy</directory>
       <excludes>
         <exclude>balsa-admin</exclude>
+        <exclude>jvm.options</exclude>
+        <exclude>run-service</exclude>
         <exclude>trial-certificates.sh</exclude>
         <exclude>trial.sh</exclude>
       </excludes>
@@ -42,6 +44,8 @@
       <directory>deploy</directory>
       <includes>
         <include>balsa-admin</include>
+        <include>jvm.options</include>
+        <include>run-service</include>
         <include>trial-certificates.sh</include>
         <include>trial.sh</include>
       </includes>
