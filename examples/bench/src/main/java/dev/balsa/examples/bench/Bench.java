@@ -18,7 +18,7 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     versionProvider = Bench.Version.class,
     synopsisSubcommandLabel =
-        "day | lasting | overload | core | wal | library | groups | state | copy | check | heap | transfer | watch | cluster | cold-start | memory | links | failover | restart",
+        "day | lasting | overload | core | wal | library | groups | state | copy | check | heap | transfer | watch | cluster | cold-start | start | memory | links | failover | restart",
     subcommands = {
       CheckCommand.class,
       ClusterCommand.class,
@@ -38,6 +38,7 @@ import picocli.CommandLine.Spec;
       MemoryCommand.class,
       OverloadCommand.class,
       RestartCommand.class,
+      StartCommand.class,
       StateCommand.class,
       TransferCommand.class,
       WalCommand.class,
@@ -81,7 +82,7 @@ public final class Bench implements Runnable {
     throw new ParameterException(
         spec.commandLine(),
         "say what to measure: day, lasting, overload, core, wal, library, groups, state, copy, check, heap, watch, cluster, cold-start,"
-            + " memory, links, failover or restart");
+            + " start, memory, links, failover or restart");
   }
 
   /** As the jar has it. */

@@ -24,7 +24,7 @@ class CommandLineTest {
     assertThat(run()).isEqualTo(2);
     assertThat(err.toString())
         .contains(
-            "core, wal, library, groups, state, copy, check, heap, watch, cluster, cold-start, memory, links, failover or restart")
+            "core, wal, library, groups, state, copy, check, heap, watch, cluster, cold-start, start, memory, links, failover or restart")
         .contains("--help");
     assertThat(out.toString()).isEmpty();
   }

@@ -12,10 +12,10 @@ import org.jspecify.annotations.NullMarked;
  * system calls, so they include sockets and the page cache.
  */
 @NullMarked
-record ProcessUsage(double cpuSeconds, long readBytes, long writtenBytes) {
+public record ProcessUsage(double cpuSeconds, long readBytes, long writtenBytes) {
   private static final double TICKS_PER_SECOND = 100;
 
-  static ProcessUsage of(long pid) throws IOException {
+  public static ProcessUsage of(long pid) throws IOException {
     String stat = Files.readString(file(pid, "stat"));
     String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
     // These are utime, stime, cutime and cstime.
