@@ -28,6 +28,9 @@ final class SnapshotGraph {
   /** The search for an order of writes is exponential. Past these limits it reports nothing. */
   private static final long MAX_STEPS = 5_000_000;
 
+  /** Each component still gets these, so that a hard one cannot hide a plain violation. */
+  private static final long MIN_STEPS_PER_COMPONENT = 10_000;
+
   private static final int MAX_CONFLICTS = 1_000;
 
   /** Two transactions that write one key, so that one must commit before the other starts. */
@@ -44,7 +47,7 @@ final class SnapshotGraph {
   private final int[] component;
 
   private final Set<Integer> skipped = new HashSet<>();
-  private long steps;
+  private long stepsLeft = MAX_STEPS;
 
   /** Leaves out the components of the {@code reported} transactions. */
   SnapshotGraph(DependencyGraph graph, int size, Set<Integer> reported) {
@@ -105,12 +108,17 @@ final class SnapshotGraph {
           }
         });
     byComponent.keySet().removeAll(skipped);
-    return byComponent.values().stream().filter(all -> !canOrder(all, new ArrayList<>())).toList();
+    return byComponent.values().stream().filter(all -> !canOrder(all)).toList();
+  }
+
+  private boolean canOrder(List<Conflict> all) {
+    stepsLeft = Math.max(stepsLeft, MIN_STEPS_PER_COMPONENT);
+    return canOrder(all, new ArrayList<>());
   }
 
   /** Backtracks; {@code chosen} holds the first conflicts, each with its earlier writer first. */
   private boolean canOrder(List<Conflict> all, List<Conflict> chosen) {
-    if (chosen.size() == all.size() || steps > MAX_STEPS) {
+    if (chosen.size() == all.size() || stepsLeft < 0) {
       return true;
     }
     Conflict next = all.get(chosen.size());
@@ -136,7 +144,7 @@ final class SnapshotGraph {
         return true;
       }
       if (visited.add(node)) {
-        steps += split.from(node).size() + chosen.size() + 1L;
+        stepsLeft -= split.from(node).size() + chosen.size() + 1L;
         split.from(node).forEach(one -> open.add(one.to()));
         for (Conflict order : chosen) {
           if (order.one == node / 2) {

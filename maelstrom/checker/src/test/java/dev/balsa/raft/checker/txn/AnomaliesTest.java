@@ -261,6 +261,21 @@ class AnomaliesTest {
   }
 
   @Test
+  void manyUnorderedWritersDoNotHideAnotherViolationOfSnapshotIsolation() {
+    for (int ring = 0; ring < 5; ring++) {
+      for (int i = 0; i < 200; i++) {
+        String next = ring + "/" + (i + 1) % 200;
+        together(readList(next), append(ring + "/" + i, 1), append(ring + "/shared" + i / 10, i));
+      }
+    }
+    together(readList("x"), append("y", 1), append("z", 1));
+    together(readList("y"), append("x", 1), append("z", 2));
+    end();
+    assertThat(Anomalies.ofLists(recorder.history()))
+        .anyMatch(one -> one.explanation().endsWith("[T1000 and T1001 to z]"));
+  }
+
+  @Test
   void futureReadOfAList() {
     after(readList("x", 1), append("x", 1));
     assertThat(lists()).containsExactly(Anomaly.Kind.FUTURE_READ);

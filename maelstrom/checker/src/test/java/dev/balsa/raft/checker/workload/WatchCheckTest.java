@@ -7,7 +7,9 @@ import dev.balsa.raft.checker.workload.WatchCheck.Event;
 import dev.balsa.raft.checker.workload.WatchCheck.Message;
 import dev.balsa.raft.checker.workload.WatchCheck.Version;
 import dev.balsa.raft.checker.workload.WatchCheck.Watch;
+import java.util.AbstractList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
@@ -55,6 +57,26 @@ class WatchCheckTest {
         .isEmpty();
     assertThat(check(one -> one.key().equals("b"), 4, progress(5))).isEmpty();
     assertThat(check(ALL, 2)).as("told nothing yet").isEmpty();
+  }
+
+  @Test
+  void aWatchIsNotRereadForEachRevision() {
+    AtomicInteger looks = new AtomicInteger();
+    List<Message> said =
+        new AbstractList<>() {
+          @Override
+          public Message get(int index) {
+            looks.incrementAndGet();
+            return events(new Event(new Version(index, "key" + index, "v"), true, null));
+          }
+
+          @Override
+          public int size() {
+            return 1_000;
+          }
+        };
+    assertThat(WatchCheck.check(List.of(), List.of(new Watch(ALL, 0, said)), 0, 999, 0)).isEmpty();
+    assertThat(looks.get()).isLessThan(10_000);
   }
 
   @Test
