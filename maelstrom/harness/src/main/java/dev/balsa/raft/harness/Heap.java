@@ -7,6 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.DoubleSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
 /** Detects that a history outgrows the heap, and estimates the heap that its check needs. */
@@ -37,13 +39,25 @@ final class Heap {
    * before it throws an OutOfMemoryError. A run that uses under half of the heap allocates none.
    */
   static void awaitFull() throws InterruptedException {
-    while (usedBytes() < RUNTIME.maxMemory() / 2) {
+    try {
+      awaitFull(() -> (double) usedBytes() / RUNTIME.maxMemory(), Heap::reserve);
+    } catch (OutOfMemoryError e) {
+      // Not even the reserve fits, so the heap is full.
+    }
+  }
+
+  static void awaitFull(DoubleSupplier usedShare, Supplier<SoftReference<byte[]>> reserves)
+      throws InterruptedException {
+    while (usedShare.getAsDouble() < 0.5) {
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
     }
-    SoftReference<byte[]> reserve = reserve();
-    while (reserve.get() != null) {
-      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-    }
+    // The JVM also frees a soft reference for its age, which must not end a healthy run.
+    do {
+      SoftReference<byte[]> reserve = reserves.get();
+      while (reserve.get() != null) {
+        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+      }
+    } while (usedShare.getAsDouble() < 0.75);
   }
 
   private static synchronized SoftReference<byte[]> reserve() {

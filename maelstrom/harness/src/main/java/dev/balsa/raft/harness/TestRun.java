@@ -214,7 +214,11 @@ public final class TestRun {
       try {
         results = Results.of(plan, recording, findings, cluster, nemesis, begin, analysis);
       } catch (OutOfMemoryError e) {
-        throw new IOException("out of memory; " + remedy, e);
+        // Without results.json, the check would assume the strictest model and blame a correct
+        // node.
+        String models = "--consistency-models=" + plan.settings().consistency().name();
+        List<String> options = List.of("--workload=" + plan.workload(), models);
+        throw new IOException("out of memory; " + Heap.remedy(file, store.directory(), options), e);
       }
       try {
         store.write(results, plan);
@@ -241,7 +245,10 @@ public final class TestRun {
 
   private Findings judge(Recording recording, String remedy) {
     if (isHeapFull && !isComplete) {
-      return unknown("the run ended early because its history filled the heap; " + remedy);
+      return unknown(
+          "the run ended early because its history filled the heap; repeat it with a higher -Xmx"
+              + " or a lower --time-limit, or "
+              + remedy);
     }
     Findings findings;
     try {

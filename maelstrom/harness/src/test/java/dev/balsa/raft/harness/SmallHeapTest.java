@@ -33,7 +33,9 @@ class SmallHeapTest {
     List<String> command = new ArrayList<>(List.of(script.toString()));
     command.addAll(List.of(arguments.split(" ", -1)));
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
-    builder.environment().put("JAVA_TOOL_OPTIONS", heap);
+    builder
+        .environment()
+        .put("JAVA_TOOL_OPTIONS", heap + " -XX:+UseSerialGC -XX:TieredStopAtLevel=1");
     Process process = builder.start();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(process.waitFor()).as(output).isEqualTo(status);
@@ -47,7 +49,7 @@ class SmallHeapTest {
             2,
             "-Xmx16m",
             "test -w txn-list-append --node-count 1 --concurrency 4 --rate 5000 --time-limit 250"
-                + " --store "
+                + " --max-txn-length 40 --store "
                 + directory
                 + " --bin src/test/resources/control-node.pl -- txn-list-append plain");
     Matcher remedy = REMEDY.matcher(output);
