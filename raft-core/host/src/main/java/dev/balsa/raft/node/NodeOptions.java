@@ -153,11 +153,14 @@ public record NodeOptions(
   private static final Extra<Long> MAX_QUERY_ROWS = new Extra<>("maxQueryRows", Long.class, 0L);
   private static final Extra<Duration> MAX_REPORT_TIME =
       new Extra<>("maxReportTime", Duration.class, Duration.ofMinutes(5));
+  private static final Extra<Duration> REPLACE_AFTER =
+      new Extra<>("replaceAfter", Duration.class, Duration.ZERO);
   private static final Extra<CallTracer> TRACER = new Extra<>("tracer", CallTracer.class, null);
 
   /** A new option gets a constant here, a method that reads it, and one in the builder. */
   private static final List<Extra<?>> EXTRAS =
-      List.of(SLOW_THRESHOLD, MAX_QUERY_TIME, MAX_QUERY_ROWS, MAX_REPORT_TIME, TRACER);
+      List.of(
+          SLOW_THRESHOLD, MAX_QUERY_TIME, MAX_QUERY_ROWS, MAX_REPORT_TIME, REPLACE_AFTER, TRACER);
 
   private static final String NO_LEADER_ZONE = "none";
   private static final int MAX_SKIPS_PER_MINUTE = 1_000;
@@ -245,6 +248,18 @@ public record NodeOptions(
         rows >= 0,
         "maxQueryRows",
         "maxQueryRows must be positive, or 0 for no limit (maxQueryRows=" + rows + ")");
+    Duration replaceAfter = REPLACE_AFTER.in(extras);
+    requireInterval(REPLACE_AFTER.name, replaceAfter);
+    if (!replaceAfter.isZero()) {
+      // A replaced member that was only cut off still campaigns, and must not depose the leader.
+      require(
+          preVote && checkQuorum,
+          REPLACE_AFTER.name,
+          "replaceAfter needs preVote and checkQuorum; turn both on, or set replaceAfter to 0");
+      // An election can take two timeouts, during which healthy members are silent too.
+      Duration least = tick.multipliedBy(3L * electionTicks);
+      requireAtLeast(REPLACE_AFTER.name, replaceAfter, "3 election timeouts", least);
+    }
   }
 
   private static void requireTimeLimit(String name, Duration limit) {
@@ -307,6 +322,17 @@ public record NodeOptions(
    */
   public Duration maxReportTime() {
     return MAX_REPORT_TIME.in(extras);
+  }
+
+  /**
+   * How long a host must be silent before the cluster replaces it. With one group, the leader swaps
+   * the silent voter for a learner that has caught up, so every learner is a spare. With shards,
+   * the host's replicas move to other hosts. Set the same value on all hosts, well above the time
+   * that a restart takes. It needs {@code preVote} and {@code checkQuorum}. From 3 election
+   * timeouts to 365 days; default zero, for never.
+   */
+  public Duration replaceAfter() {
+    return REPLACE_AFTER.in(extras);
   }
 
   /** What records a span for each typed command and each query of this host. Default none. */
@@ -967,6 +993,12 @@ public record NodeOptions(
     /** See {@link NodeOptions#maxReportTime()}. */
     public Builder maxReportTime(Duration maxReportTime) {
       extras.put(MAX_REPORT_TIME.name, maxReportTime);
+      return this;
+    }
+
+    /** See {@link NodeOptions#replaceAfter()}. */
+    public Builder replaceAfter(Duration replaceAfter) {
+      extras.put(REPLACE_AFTER.name, replaceAfter);
       return this;
     }
 
