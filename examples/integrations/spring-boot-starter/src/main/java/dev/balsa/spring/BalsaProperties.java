@@ -42,6 +42,7 @@ import org.springframework.util.unit.DataSize;
  * @param joinTimeout How long the start waits for one of them to answer.
  * @param zone This host's failure domain, such as eu-west-1a.
  * @param leaderZone Zones in which leaders should run, the best first; none resets the priorities.
+ * @param replaceAfter Time after which a silent host is replaced by a spare; 0 for never.
  * @param probes Whether the application's liveness and readiness follow Balsa's.
  * @param maxLoopStall Time after which a blocked event loop fails liveness; 0 for never.
  * @param backup Scheduled backups.
@@ -70,6 +71,7 @@ record BalsaProperties(
     @DefaultValue("30s") Duration joinTimeout,
     @Nullable String zone,
     @DefaultValue List<String> leaderZone,
+    @DefaultValue("0s") Duration replaceAfter,
     @DefaultValue("true") boolean probes,
     @DefaultValue("0s") Duration maxLoopStall,
     @DefaultValue Backup backup,

@@ -41,6 +41,7 @@ import static dev.balsa.server.settings.Setting.REMOTE_MAX_WATCHES;
 import static dev.balsa.server.settings.Setting.REMOTE_MAX_WATCH_BYTES;
 import static dev.balsa.server.settings.Setting.REMOTE_MEMORY_BYTES;
 import static dev.balsa.server.settings.Setting.REMOTE_SESSION_SHARE_PERCENT;
+import static dev.balsa.server.settings.Setting.REPLACE_AFTER;
 import static dev.balsa.server.settings.Setting.RESTORE_MIN_INDEX;
 import static dev.balsa.server.settings.Setting.RESTORE_MIN_TERM;
 import static dev.balsa.server.settings.Setting.RESTORE_NEW_SERVICE;
@@ -100,7 +101,7 @@ public final class LibraryOptions {
     if (settings.has(NODE_TRAILING_BYTES)) {
       options.trailingBytes(settings.number(NODE_TRAILING_BYTES));
     }
-    return options
+    options
         .tick(settings.duration(NODE_TICK))
         .electionTicks(settings.count(NODE_ELECTION_TICKS))
         .heartbeatTicks(settings.count(NODE_HEARTBEAT_TICKS))
@@ -121,6 +122,11 @@ public final class LibraryOptions {
         .maxReportTime(settings.duration(NODE_MAX_REPORT_TIME))
         .automaticSkipsPerMinute(settings.count(NODE_AUTOMATIC_SKIPS_PER_MINUTE))
         .build();
+    // Last, because its minimum depends on the timers.
+    naming(
+        REPLACE_AFTER.property(),
+        () -> options.replaceAfter(settings.duration(REPLACE_AFTER)).build());
+    return options.build();
   }
 
   public static TransportOptions transport(Settings settings, TransportOptions options) {

@@ -23,6 +23,11 @@ public enum Setting {
   JOIN_TIMEOUT("join-timeout", Syntax.DURATION, "30s", "How long the start waits for one of them"),
   ZONE("zone", Syntax.TEXT, "", "This host's failure domain, such as eu-west-1a"),
   LEADER_ZONE("leader-zone", Syntax.NAMES, "", "Zones for the leaders, the best first; or none"),
+  REPLACE_AFTER(
+      "replace-after",
+      Syntax.DURATION,
+      "0s",
+      "Silence after which a host is replaced; 0 for never"),
   PRESET("preset", Syntax.FLAG, "true", "Strict mode, repair and the periodic state check"),
   REQUIRE_ALL_FOUNDERS(
       "require-all-founders",
