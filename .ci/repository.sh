@@ -12,6 +12,9 @@ maven() {
   mvn -B -Dstyle.color=never -Daether.connector.http.retryHandler.count=5 -Dmaven.wagon.http.retryHandler.count=5 "$@"
 }
 
+# from_pom ELEMENT: its first value in the root POM.
+from_pom() { sed -n "s|.*<$1>\(.*\)</$1>.*|\1|p" "$root/pom.xml" | head -n 1; }
+
 require_trial_release() {
   [ -d "$trial_release/dev/balsa" ] || { echo "nothing is deployed in $trial_release; run .ci/release first" >&2 && exit 1; }
 }
