@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param hasForeignReader see {@link DatabaseNotes#hasForeignReader}
  * @param warnings see {@link DatabaseNotes#warnings}
  * @param outrunMembers those that answer this leader, but cannot catch up
+ * @param replacement when this leader will replace its silent voters, or why it cannot; or empty
  * @param disk measures its host's disk, and may block
  */
 @NullMarked
@@ -28,4 +29,5 @@ public record ReplicaNotes(
     boolean hasForeignReader,
     Map<String, String> warnings,
     List<Long> outrunMembers,
+    String replacement,
     Supplier<DiskUse> disk) {}

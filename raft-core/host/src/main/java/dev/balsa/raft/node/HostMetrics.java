@@ -246,6 +246,11 @@ public final class HostMetrics {
   public final Counter automaticSkips;
 
   /**
+   * Replacements that this host has begun as a leader, under {@link NodeOptions#replaceAfter()}.
+   */
+  public final Counter hostsReplaced;
+
+  /**
    * Calls of {@link NodeListener#onLeaderReady} or {@link NodeListener#onLeaderLost} that threw.
    */
   public final Counter leaderCallbackFailures;
@@ -372,6 +377,7 @@ public final class HostMetrics {
     stateCheckWarnings = new Counter(meters.stateCheckWarnings);
     stateCheckBytes = new Counter(meters.stateCheckBytes);
     automaticSkips = new Counter(meters.automaticSkips);
+    hostsReplaced = new Counter(meters.hostsReplaced);
     leaderCallbackFailures = new Counter(meters.leaderCallbackFailures);
     snapshotBytesWritten = new Counter(meters.snapshotBytesWritten);
     checkpointsMade = new Counter(meters.checkpointsMade);

@@ -29,6 +29,7 @@ import dev.balsa.raft.node.peers.PeerReports;
 import dev.balsa.raft.node.reconfig.CheckedRequest;
 import dev.balsa.raft.node.reconfig.MembershipChanges;
 import dev.balsa.raft.node.reconfig.PendingMemberships;
+import dev.balsa.raft.node.reconfig.SpareSwap;
 import dev.balsa.raft.node.request.Endings;
 import dev.balsa.raft.node.request.MembershipRequest;
 import dev.balsa.raft.node.request.PendingReads;
@@ -116,6 +117,10 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
         new MembershipChanges(
             new CheckedRequest.Scope(context, reports, core, endings, changes, reads::probe, lag),
             group);
+  }
+
+  SpareSwap swap() {
+    return checks.swap();
   }
 
   /** Whether nobody waits. */

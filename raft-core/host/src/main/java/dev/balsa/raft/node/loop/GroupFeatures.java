@@ -232,6 +232,8 @@ public final class GroupFeatures<R> {
                 suspension,
                 sleep::onActivity);
     placement.avoid(odd::isOdd);
+    // A new leader knows all findings only when it has searched its log.
+    clients.swap().avoid(peers::runsCatalog, id -> !odd.maySupply() || odd.isOdd(id));
     placement.leaveWhile(
         () -> suspension.isLasting() && (skips == null || !skips.isHaltedWithPeers()));
     LevelRecorder levels =
@@ -343,6 +345,7 @@ public final class GroupFeatures<R> {
         health.databaseNotes().hasForeignReader,
         health.databaseNotes().warnings,
         snapshots.trimmer().catchUps().failingMembers(),
+        clients.swap().outlook(),
         disk::measure);
   }
 

@@ -209,6 +209,9 @@ public final class Meters {
   @Help(unit = "commands", text = "Commands skipped automatically because apply threw")
   public final Count automaticSkips = new Count();
 
+  @Help(unit = "hosts", text = "Replacements of silent hosts that this leader has begun")
+  public final Count hostsReplaced = new Count();
+
   @Help(unit = "calls", text = "Calls of onLeaderReady or onLeaderLost that threw")
   public final Count leaderCallbackFailures = new Count();
 

@@ -10,6 +10,7 @@ import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.context.Addresses;
+import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.sched.HostLogger;
 import java.util.ArrayList;
@@ -174,6 +175,11 @@ public final class PeerDirectory {
   /** For any thread. */
   public Successors successors() {
     return successors;
+  }
+
+  /** Whether this host has shards. */
+  public boolean runsCatalog() {
+    return running.find(GroupHealth.CATALOG_GROUP) != null;
   }
 
   /** Whether this peer is known to support that feature level. For any thread. */

@@ -73,21 +73,32 @@ final class AutoPromotion {
     nextCheck = now + options.heartbeatTicks();
     for (long id : learners) {
       MembershipChange change = MembershipChange.none().promote(id).expecting(membership.id());
-      // A round that is bound to fail would hold up other learners, and leadership transfers.
-      boolean keepsPace =
-          lag.appliedBy(id) == ApplyLag.CURRENT
-              || (lag.isBehind() && !lag.isStalled() && lag.isApplying());
-      if (!isBusy && keepsPace && core.isCaughtUp(id) && core.checkMembership(change) == null) {
-        RequestGate gate = new RequestGate(1, 0);
-        gate.maybeEnter(0);
-        last =
-            new MembershipRequest(
-                gate, MembershipRequest.Kind.CHANGE, change, new CompletableFuture<>());
-        last.deadline = now + HostSettings.requestTicks(options);
+      if (!isBusy
+          && keepsPace(lag, id)
+          && core.isCaughtUp(id)
+          && core.checkMembership(change) == null) {
+        last = ownRequest(change, options, now);
         return last;
       }
     }
     return null;
+  }
+
+  /** A round that is bound to fail would hold up other learners, and leadership transfers. */
+  static boolean keepsPace(ApplyLag lag, long learner) {
+    return lag.appliedBy(learner) == ApplyLag.CURRENT
+        || (lag.isBehind() && !lag.isStalled() && lag.isApplying());
+  }
+
+  /** A request that no caller waits for. */
+  static MembershipRequest ownRequest(MembershipChange change, NodeOptions options, long now) {
+    RequestGate gate = new RequestGate(1, 0);
+    gate.maybeEnter(0);
+    MembershipRequest request =
+        new MembershipRequest(
+            gate, MembershipRequest.Kind.CHANGE, change, new CompletableFuture<>());
+    request.deadline = now + HostSettings.requestTicks(options);
+    return request;
   }
 
   boolean isOwn(MembershipRequest request) {

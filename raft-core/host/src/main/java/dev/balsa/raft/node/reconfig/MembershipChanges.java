@@ -45,6 +45,7 @@ public final class MembershipChanges {
   private final Set<Long> rolledBack = new TreeSet<>();
 
   private final AutoPromotion promotion;
+  private final SpareSwap swap;
 
   /** Users' requests that wait here; see {@link #mustWait}. The gate bounds them. */
   private final ArrayDeque<MembershipRequest> held = new ArrayDeque<>(0);
@@ -63,6 +64,11 @@ public final class MembershipChanges {
     this.group = group;
     this.receiver = new ChangeReceiver(scope, group, this::changeHere);
     this.promotion = new AutoPromotion(core, context.options, scope.lag());
+    this.swap = new SpareSwap(scope);
+  }
+
+  public SpareSwap swap() {
+    return swap;
   }
 
   public boolean isIdle() {
@@ -75,15 +81,27 @@ public final class MembershipChanges {
 
   /** When {@link #onTick} has to look at learners. */
   public long dueTick() {
-    return promotion.dueTick();
+    return Math.min(promotion.dueTick(), swap.dueTick());
   }
 
-  /** Starts an automatic promotion if one is due and no other change is in progress. */
+  /** Starts an automatic promotion or swap if one is due and no other change is in progress. */
   public void onTick(long now) {
-    MembershipRequest request = promotion.poll(now, !isIdle() || !scope.appended().isIdle());
+    MembershipRequest request = promotion.poll(now, isBusy());
     if (request != null) {
       start(request);
     }
+    request = swap.poll(now, isBusy());
+    if (request != null) {
+      start(request);
+    }
+  }
+
+  private boolean isBusy() {
+    return !isIdle() || !scope.appended().isIdle();
+  }
+
+  private boolean isOwn(MembershipRequest request) {
+    return promotion.isOwn(request) || swap.isOwn(request);
   }
 
   public void submit(MembershipRequest request) {
@@ -97,7 +115,7 @@ public final class MembershipChanges {
 
   /** A user's request is never refused at once because of a change that Balsa makes itself. */
   private void submitHere(MembershipRequest request) {
-    if (current != null && promotion.isOwn(current.request)) {
+    if (current != null && isOwn(current.request)) {
       cancel(busy());
     }
     // A forced change must not queue behind requests that wait for the check that it cancels.
@@ -139,7 +157,7 @@ public final class MembershipChanges {
       case RAISE_FEATURE_LEVEL -> true;
       case FORCE, LEAVE_JOINT -> false;
       case CHANGE, FORWARD ->
-          promotion.isOwn(request)
+          isOwn(request)
               || request.change.steps().stream()
                   .allMatch(
                       step ->
@@ -306,6 +324,9 @@ public final class MembershipChanges {
       start(held.element());
       held.remove();
     }
+    if (current != null && swap.isObsolete(current.request)) {
+      cancel(busy());
+    }
     CheckedRequest checked = current;
     if (checked == null) {
       return;
@@ -320,6 +341,7 @@ public final class MembershipChanges {
     }
     if (checked.isDone()) {
       current = null;
+      swap.onChecked(checked.request, group.ticks());
     }
   }
 
