@@ -166,6 +166,14 @@ record Cluster(
     return found;
   }
 
+  /** For the catalog's leader. A connection alone does not show that. */
+  boolean followsCatalog(long id) {
+    return id == self()
+        || (host.isReachable(id)
+            && node.status().progress().stream()
+                .anyMatch(peer -> peer.id() == id && peer.active()));
+  }
+
   List<Long> unreachable(Collection<Long> hosts) {
     return hosts.stream().filter(id -> !host.isReachable(id)).toList();
   }

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class HostSteps implements Dispatcher.Follower {
-  /** How many replicas leave a drained host at once. */
-  private static final int MAX_MOVES = 8;
+  /** How many replicas leave a drained or dead host at once. */
+  static final int MAX_MOVES = 8;
 
   private static final int MIN_VOTERS = 3;
 
@@ -102,7 +102,7 @@ final class HostSteps implements Dispatcher.Follower {
   }
 
   /** Zones only order the targets: if they ruled one out, a lost zone could not be drained. */
-  private Comparator<Long> bestTargetFirst(Zones zones, List<Long> voters, long from) {
+  Comparator<Long> bestTargetFirst(Zones zones, List<Long> voters, long from) {
     return zones.bestTargetFirst(voters, from).thenComparingInt(id -> catalog.shardsOf(id).size());
   }
 
@@ -129,19 +129,11 @@ final class HostSteps implements Dispatcher.Follower {
     }
   }
 
-  /** A connection alone does not show that. */
-  private boolean followsCatalog(long host) {
-    return host == cluster.self()
-        || (cluster.host().isReachable(host)
-            && cluster.node().status().progress().stream()
-                .anyMatch(peer -> peer.id() == host && peer.active()));
-  }
-
   /**
    * Leaves out the learners that an adopted group has brought along, which have addresses of their
    * own. The catalog does not record roles, so only a replica on this host can tell.
    */
-  private List<Long> votersOf(long id, Placement shard) {
+  List<Long> votersOf(long id, Placement shard) {
     Membership members =
         cluster.host().find(id).map(node -> node.status().membership()).orElse(Membership.NONE);
     List<Long> learners =
@@ -153,7 +145,7 @@ final class HostSteps implements Dispatcher.Follower {
     return shard.replicas().stream().filter(host -> !learners.contains(host)).toList();
   }
 
-  private Change.@Nullable Move nextMove(long host) {
+  Change.@Nullable Move nextMove(long host) {
     if (catalog.moving.stream().filter(id -> catalog.known(id).move().from() == host).count()
         >= MAX_MOVES) {
       return null;
@@ -165,7 +157,7 @@ final class HostSteps implements Dispatcher.Follower {
         Optional<Long> target =
             cluster
                 .targetsFor(id)
-                .filter(this::followsCatalog)
+                .filter(cluster::followsCatalog)
                 .min(bestTargetFirst(zones, votersOf(id, shard), host));
         if (target.isPresent()) {
           return new Change.Move(id, host, target.get());

@@ -726,9 +726,9 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
       ReplicaReconciler<R, M> reconciler = new ReplicaReconciler<>(cluster, replicas);
       Shards<C, R, M> shards =
           new Shards<>(commands, cluster, replicas, reconciler, convertedGroup);
-      cluster
-          .dispatcher()
-          .start(List.of(reconciler, new HostSteps(cluster, clientAddress), shards.conversion));
+      HostSteps steps = new HostSteps(cluster, clientAddress);
+      HostReplacement replacement = new HostReplacement(cluster, steps);
+      cluster.dispatcher().start(List.of(reconciler, steps, replacement, shards.conversion));
       return shards;
     }
 

@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.shard;
+
+import static dev.balsa.raft.shard.Hosts.SHARD;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.diagnosis.Diagnosis;
+import dev.balsa.raft.shard.ShardInfo.Phase;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What a service with shards does by itself when hosts fall silent. */
+@Tag("slow")
+class HostReplacementTest {
+  private static final long LIMIT = 10_000;
+  private final Hosts hosts = new Hosts();
+
+  /** One letter for each host's zone; a hyphen for none. Host 1 leads the catalog. */
+  private void begin(String zones) {
+    hosts.options = options -> options.replaceAfter(Duration.ofMillis(LIMIT));
+    for (int id = 1; id <= zones.length(); id++) {
+      hosts.zones.put((long) id, zones.substring(id - 1, id).replace("-", ""));
+    }
+    hosts.begin();
+    for (long id = 5; id <= zones.length(); id++) {
+      hosts.admit(id);
+    }
+    hosts.propose(1, new Leases.Add(5));
+    lead(1);
+  }
+
+  private void lead(long id) {
+    long leader = hosts.on(id).catalog().status().leader();
+    if (leader != id) {
+      hosts.await(hosts.on(leader).catalog().transferLeadership(id));
+    }
+    hosts.run(2_500);
+  }
+
+  private Cluster cluster() {
+    return hosts.on(hosts.running.keySet().iterator().next()).cluster;
+  }
+
+  private Placement shard() {
+    return cluster().catalog().known(SHARD);
+  }
+
+  private String notices() {
+    return String.join("\n", Diagnosis.notices(hosts.reports()));
+  }
+
+  private void kill(long id) {
+    hosts.crash(id);
+    hosts.run(2 * LIMIT);
+  }
+
+  private void assertOn(Long... ids) {
+    assertThat(shard().replicas()).containsExactly(ids);
+    assertThat(cluster().voters()).containsExactly(ids);
+  }
+
+  @Test
+  void shortOutagesDoNotAddUp() {
+    begin("----");
+    long operation = shard().operation();
+    for (long id : List.of(3L, 3L, 2L, 1L)) {
+      hosts.crash(id);
+      hosts.run(LIMIT - 2_000);
+      assertThat(notices()).containsPattern("host " + id + " has been silent .* is due in");
+      hosts.start(id);
+      hosts.run(3_000);
+    }
+    assertThat(shard().operation()).isEqualTo(operation);
+    assertOn(1L, 2L, 3L);
+    assertThat(notices()).doesNotContain("silent");
+  }
+
+  @Test
+  void theLeadersOwnPauseIsNoSilence() {
+    begin("----");
+    hosts.crash(3);
+    hosts.run(3_000);
+    hosts.monotonicErrors.put(1L, 2 * LIMIT);
+    hosts.run(3_000);
+    assertOn(1L, 2L, 3L);
+  }
+
+  @Test
+  void hostsDieInTurnUntilNoSpareIsLeft() {
+    begin("-----");
+    hosts.await(hosts.on(1).setCatalogVoters(Hosts.FIRST));
+    kill(3);
+    assertOn(1L, 2L, 4L);
+    assertThat(cluster().catalog().draining).isEmpty();
+    assertThat(notices()).containsPattern("host 3 has been silent .* start it, or remove it");
+    kill(1);
+    assertOn(2L, 4L, 5L);
+    kill(2);
+    assertOn(2L, 4L, 5L);
+    assertThat(notices()).contains("shards [7] have no possible target", "can take its vote");
+    assertThat(hosts.propose(4, new Leases.Add(1))).isEqualTo(6);
+  }
+
+  @Test
+  void aHostThatWasOnlyCutOffCausesNoElectionAndIsASpareAgain() {
+    begin("----");
+    for (long id : List.of(1L, 2L, 4L)) {
+      hosts.network.cut(id, 3);
+      hosts.network.cut(3, id);
+    }
+    hosts.run(2 * LIMIT);
+    assertOn(1L, 2L, 4L);
+    long term = hosts.on(1).catalog().status().hardState().term();
+    long shardTerm = hosts.node(1).status().hardState().term();
+    hosts.network.healAll();
+    hosts.assertPlaced(5, List.of(1L, 2L, 4L));
+    assertThat(hosts.on(1).catalog().status().hardState().term()).isEqualTo(term);
+    assertThat(hosts.node(1).status().hardState().term()).isEqualTo(shardTerm);
+    kill(2);
+    assertOn(1L, 3L, 4L);
+  }
+
+  @Test
+  void aShardWithoutATargetBlocksNoOtherHost() {
+    begin("-----");
+    hosts.await(hosts.on(1).create(8, Set.of(1L, 2L, 3L, 4L, 5L)));
+    kill(5);
+    assertThat(notices()).contains("shards [8] have no possible target");
+    kill(1);
+    assertOn(2L, 3L, 4L);
+  }
+
+  @Test
+  void hostsThatFallSilentTogetherAreNotReplaced() {
+    begin("------");
+    hosts.crash(6);
+    kill(3);
+    assertOn(1L, 2L, 3L);
+    assertThat(notices()).contains("hosts [6] fell silent at about the same time");
+    hosts.startAll();
+    assertOn(1L, 2L, 3L);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"abcac, 5", "abcab, 3", "abca-, 3"})
+  void noStepGivesUpSafetyAgainstTheLossOfAZone(String zones, long third) {
+    begin(zones);
+    kill(3);
+    assertOn(1L, 2L, third);
+  }
+
+  @Test
+  void aDeadHostIsReplacedAlthoughTheLeaderKeepsChanging() {
+    begin("----");
+    hosts.crash(3);
+    for (int change = 1; change <= 7; change++) {
+      lead(1 + change % 2);
+    }
+    assertOn(1L, 2L, 4L);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, 1", "true, 2", "false, 1", "false, 2"})
+  void aMoveWhoseTargetDiesOrStallsTriesAnother(boolean dies, long nextLeader) {
+    begin("-----");
+    hosts.beforeStart = HostReplacementTest::failOnHost4;
+    hosts.crash(3);
+    hosts.runUntil(() -> shard().isMoving());
+    hosts.run(2_000);
+    assertThat(shard().move().to()).isEqualTo(4);
+    lead(nextLeader);
+    if (dies) {
+      hosts.crash(4);
+    }
+    hosts.run(3 * LIMIT);
+    hosts.assertPlaced(5, List.of(1L, 2L, 5L));
+  }
+
+  private static void failOnHost4(long id) {
+    if (id == 4) {
+      throw new IllegalStateException("injected");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3, 1", "2, 2"})
+  void anOperatorsMoveIsNotCancelled(long from, long nextLeader) {
+    begin("-----");
+    hosts.beforeStart = HostReplacementTest::failOnHost4;
+    var move = hosts.on(1).move(SHARD, from, 4);
+    hosts.run(1_000);
+    lead(nextLeader);
+    kill(3);
+    hosts.run(LIMIT);
+    assertThat(shard().phase()).isEqualTo(Phase.JOINING);
+    assertThat(move).isNotDone();
+    assertThat(notices()).contains("shards [7] have no quorum, or another operation");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
+  void worksAtTheFeatureLevelsOfEarlierReleases(int level) {
+    hosts.featureLevel = level;
+    begin("----");
+    kill(3);
+    assertOn(1L, 2L, 4L);
+  }
+}
