@@ -5,10 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.health.HealthAccess;
+import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.node.context.GroupHealth;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -132,13 +136,51 @@ class SpareSwapTest {
     assertServesWith(1, 2, 4);
   }
 
+  /** Member 4 does not confirm what it has applied, until the returned deliveries run. */
+  private List<Runnable> holdQuestionsToSpare() {
+    List<Runnable> held = new ArrayList<>();
+    cluster.network.intercept(
+        (message, delivery) -> {
+          if (message instanceof MemberQuery && message.route().to().id() == 4) {
+            held.add(delivery);
+          } else {
+            delivery.run();
+          }
+        });
+    return held;
+  }
+
   @Test
-  void aSpareThatCannotApplyIsPassedOver() {
+  void aSpareThatFailsItsCheckIsPassedOver() {
     start(1, 2);
-    cluster.member(4).held.add("apply");
-    assertServesWith(1, 2, 3);
-    crashFor(3, LONG);
+    holdQuestionsToSpare();
+    try (CapturedLog log = new CapturedLog()) {
+      crashFor(3, LONG);
+      assertThat(log.lines("replaces voter 3")).singleElement().asString().contains("spare 5");
+    }
     assertServesWith(1, 2, 5);
+  }
+
+  @Test
+  void aVoterThatAnswersDuringTheCheckKeepsItsVote() {
+    start(1, 1);
+    cluster.cutOff(3);
+    List<Runnable> held = holdQuestionsToSpare();
+    cluster.tickUntil(() -> !held.isEmpty());
+    cluster.network.healAll();
+    cluster.tick(4);
+    held.forEach(Runnable::run);
+    cluster.tick(5);
+    assertServesWith(1, 2, 3);
+  }
+
+  @Test
+  void theLearnerOfAnAdoptedShardIsNoSpare() {
+    start(1, 1);
+    Members alone = Members.of("1=m1");
+    await(cluster.leader().host.groupAsync(GroupHealth.CATALOG_GROUP, new Tally(), alone));
+    crashFor(3, LONG);
+    assertServesWith(1, 2, 3);
   }
 
   @Test

@@ -79,12 +79,20 @@ record PlacementRules(ServiceRules service, GroupView group) {
                 Comparator.comparing((ReplicaReport each) -> !absent.contains(each.host()))
                     .thenComparing(each -> !isPromotable(each)))
             .toList();
-    int voters = group.voters.size();
+    // A learner that the leader will promote keeps its place, or there would be one voter too many.
+    long owed =
+        group.members().stream().filter(id -> SpareRules.awaitsPromotion(group, id)).count();
+    long voters = group.voters.size() + owed;
     for (ReplicaReport learner : learners) {
       List<Long> host = List.of(learner.host());
-      if (voters++ >= WANTED_VOTERS && !absent.contains(learner.host())) {
-        return;
-      } else if (isPromotable(learner)) {
+      boolean isNeeded =
+          SpareRules.awaitsPromotion(group, learner.host())
+              ? group.voters.size() < WANTED_VOTERS
+              : voters++ < WANTED_VOTERS;
+      if (!isNeeded && !absent.contains(learner.host())) {
+        continue;
+      }
+      if (isPromotable(learner)) {
         group.add(
             TOO_FEW_REPLICAS,
             group.voters,
@@ -97,7 +105,7 @@ record PlacementRules(ServiceRules service, GroupView group) {
   }
 
   /** Logs cannot be compared while they grow, but this one has the entry that added it. */
-  private boolean isPromotable(ReplicaReport learner) {
+  boolean isPromotable(ReplicaReport learner) {
     // Its host's callers, clock and free space say nothing about its state.
     return Set.of(
                 CallNotices.KEY,

@@ -26,6 +26,9 @@ final class ReplicaNotices {
     if (notes.hasGivenUpRestore()) {
       findings.put(GAVE_UP, "");
     }
+    if (!notes.replacement().isEmpty()) {
+      findings.put(SpareRules.OUTLOOK, notes.replacement());
+    }
     // A learner's clock does not count, and with any finding it would never be called promotable.
     if (notes.timeLeadSeconds() >= MIN_LEAD_SECONDS
         && node.status().membership().isVoter(node.self().id())) {

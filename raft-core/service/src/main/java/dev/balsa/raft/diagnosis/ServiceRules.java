@@ -215,10 +215,14 @@ final class ServiceRules {
         .forEach(problem -> problem.hosts().forEach(down::remove));
     if (reports.isEmpty()) {
       add(ProblemKind.NO_QUORUM, down, "no host has answered", Action.START_HOSTS, List.of());
+    } else if (!down.isEmpty() && !isSharded()) {
+      SpareRules spares = new SpareRules(this, all);
+      List<Step> replace = spares.stepsToReplace(down);
+      add(ProblemKind.HOST_DOWN, down, spares.outlook(down), Action.START_HOSTS, replace);
     } else if (!down.isEmpty()) {
       List<Step> retire = new ArrayList<>();
       all.forEach(group -> retire.addAll(new PlacementRules(this, group).stepsToLeave(down)));
-      if (isSharded() && (!retire.isEmpty() || leavesTooFewHosts(all.get(0), down))) {
+      if (!retire.isEmpty() || leavesTooFewHosts(all.get(0), down)) {
         // First, because a group that has shrunk is healthy, and does not grow again by itself.
         retire.add(0, new Step(Action.ADD_SHARD_HOSTS, List.of(), List.copyOf(down), 0, ""));
       }
@@ -227,11 +231,6 @@ final class ServiceRules {
           retire.add(new Step(Action.DRAIN, List.of(), List.of(host), 0, ""));
         }
         retire.add(new Step(Action.REMOVE, List.of(), List.of(host), 0, ""));
-      }
-      if (!isSharded()) {
-        retire.add(0, new Step(Action.START_EMPTY, List.of(), List.copyOf(down), 0, ""));
-        // Before the removals, after which a smaller group is healthy.
-        retire.add(1, new Step(Action.ADD_NEW_HOSTS, List.of(), List.copyOf(down), 0, ""));
       }
       add(ProblemKind.HOST_DOWN, down, "", Action.START_HOSTS, retire);
     }
@@ -251,6 +250,8 @@ final class ServiceRules {
     if (!cutOff.isEmpty()) {
       String detail =
           reports.keySet().containsAll(cutOff) ? "" : "no report, but peers are connected";
+      String outlook = isSharded() ? "" : new SpareRules(this, all).outlook(cutOff);
+      detail += detail.isEmpty() || outlook.isEmpty() ? outlook : "; " + outlook;
       found.removeIf(problem -> problem.kind() == ProblemKind.NO_LEADER);
       add(ProblemKind.HOST_UNREACHABLE, cutOff, detail, Action.CONNECT_HOSTS, List.of());
     }

@@ -7,6 +7,7 @@ import dev.balsa.raft.diagnosis.Step.Action;
 import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MembershipChange;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -48,6 +49,57 @@ class OneGroupAdviceTest {
     assertThat(site.only(ProblemKind.HOST_DOWN).alternatives())
         .map(Step::action)
         .containsExactly(Action.START_EMPTY, Action.ADD_NEW_HOSTS, Action.REMOVE, Action.REMOVE);
+  }
+
+  /** Member 4 is a learner. Returns a voter that does not lead. */
+  private long startWithSpare(int replaceAfterSeconds) {
+    site = new OneGroupSite(3, o -> o.replaceAfter(Duration.ofSeconds(replaceAfterSeconds)));
+    site.cluster.join(4);
+    MembershipChange add = MembershipChange.none().addLearner(Member.of(4, "m4"));
+    site.cluster.tickUntilDone(site.cluster.leader().node().changeMembership(add));
+    site.write(1);
+    return site.cluster.leader().id % 3 + 1;
+  }
+
+  @Test
+  void aLearnerThatIsThereIsPromotedInsteadOfANewHost() {
+    long dead = startWithSpare(0);
+    site.kill(dead);
+    assertThat(site.only(ProblemKind.HOST_DOWN).alternatives().stream().skip(1))
+        .map(Step::text)
+        .containsExactly("balsa-admin promote 4 --group 1", "balsa-admin remove " + dead);
+  }
+
+  @Test
+  void aReplacementIsAnnouncedAndTheDeadHostStaysNamed() {
+    long dead = startWithSpare(10);
+    site.kill(dead);
+    assertThat(site.only(ProblemKind.HOST_DOWN).detail()).contains("replaced by host 4 in ");
+    Problem after = site.only(ProblemKind.HOST_DOWN);
+    assertThat(after.detail()).isEqualTo("host " + dead + " is only a learner");
+    assertThat(after.alternatives())
+        .map(Step::action)
+        .containsExactly(Action.START_EMPTY, Action.REMOVE);
+    assertThat(toleratedFailures()).isEqualTo(1);
+    site.kill(4);
+    assertThat(site.only(ProblemKind.HOST_DOWN).detail()).contains("4 cannot be replaced now");
+  }
+
+  @Test
+  void aHostThatDiesDuringItsRepairIsLeftToTheOperator() {
+    long dead = startWithSpare(3);
+    site.empty(dead);
+    site.cluster.network.intercept(
+        (message, delivery) -> {
+          if (message.from() != dead || site.cluster.leader().status().membership().isVoter(dead)) {
+            delivery.run();
+          }
+        });
+    site.cluster.tickUntil(() -> !site.cluster.leader().status().membership().isVoter(dead));
+    site.kill(dead);
+    assertThat(site.only(ProblemKind.HOST_DOWN).alternatives().stream().skip(1))
+        .map(Step::text)
+        .containsExactly("balsa-admin remove " + dead, "balsa-admin promote 4 --group 1");
   }
 
   @Test

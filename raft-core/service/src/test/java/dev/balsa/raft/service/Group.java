@@ -10,6 +10,8 @@ import dev.balsa.raft.diagnosis.Diagnosis;
 import dev.balsa.raft.diagnosis.HostReport;
 import dev.balsa.raft.diagnosis.Problem;
 import dev.balsa.raft.diagnosis.SentReports;
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.HostMetrics;
 import dev.balsa.raft.node.Members;
@@ -100,6 +102,14 @@ final class Group {
     run(Duration.ofSeconds(1)); // a new group also logs its feature level
   }
 
+  /** Starts a further member with an empty disk, and adds it as a learner. */
+  void addLearner(long id) {
+    disks.put(id, TestCluster.disk(id, id * 100));
+    start(id);
+    await(
+        leaderNode().changeMembership(MembershipChange.none().addLearner(Member.of(id, "m" + id))));
+  }
+
   void start(long id) {
     transports.put(id, network.transport("m" + id));
     if (level < RaftHost.supportedFeatureLevel()) {
@@ -118,7 +128,11 @@ final class Group {
     Members members = Members.none().and(1, "m1", "").and(2, "m2", "").and(3, "m3", "");
     machines.put(id, factory.apply(id));
     try {
-      nodes.put(id, host.group(1, machines.get(id), members));
+      nodes.put(
+          id,
+          IDS.contains(id)
+              ? host.group(1, machines.get(id), members)
+              : host.join(1, machines.get(id), members));
       host.start();
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -123,6 +123,23 @@ class OddReplicaTest {
   }
 
   @Test
+  void oddLearnerIsNoSpare() {
+    NodeOptions options = NodeOptions.builder().replaceAfter(Duration.ofSeconds(3)).build();
+    group = new Group(null, InMemory::new, 4, options);
+    lead(2);
+    group.addLearner(4);
+    add(100);
+    group.await(node(2).changeMembership(MembershipChange.none().promote(4).demote(1)));
+    assertThat(check().oddMembers()).containsExactly(1L);
+
+    group.crash(3);
+    group.run(Duration.ofSeconds(10));
+
+    assertThat(node(2).status().membership().voters().toArray()).containsExactly(2, 3, 4);
+    assertThat(group.problems().toString()).contains("learner 1 may have a different state");
+  }
+
+  @Test
   void oddLeaderTransfersLeadershipAndPriorityDoesNotReturnIt() {
     start(true);
     group.await(node(1).changeMembership(MembershipChange.none().setPriority(1, 5)));

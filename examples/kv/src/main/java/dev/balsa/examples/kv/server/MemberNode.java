@@ -72,6 +72,7 @@ final class MemberNode {
                       .applyOnLoop(true)
                       .repair(config.options().autoRepair())
                       .scrubBytesPerSecond(config.options().scrubBytesPerSecond())
+                      .replaceAfter(config.options().replaceAfter())
                       .snapshotEvery(config.snapshotCount())
                       .snapshotEveryBytes(config.snapshotBytes())
                       .trailingBytes(config.trailingBytes()))

@@ -77,6 +77,14 @@ public final class OptionFlags {
   private String maxLoopStall = "0s";
 
   @Option(
+      names = "--replace-after",
+      paramLabel = "DURATION",
+      description =
+          "swap a voter that has been silent for this long for a learner; at least 3 election"
+              + " timeouts, or 0 for never (default: ${DEFAULT-VALUE})")
+  private String replaceAfter = "0s";
+
+  @Option(
       names = "--scrub-bytes-per-second",
       paramLabel = "BYTES",
       description =
@@ -204,7 +212,8 @@ public final class OptionFlags {
         autoRepair,
         count("--scrub-bytes-per-second", scrubBytesPerSecond, Long.MAX_VALUE),
         requireAllFounders,
-        GoDuration.upToAYear("--max-loop-stall", maxLoopStall));
+        GoDuration.upToAYear("--max-loop-stall", maxLoopStall),
+        GoDuration.upToAYear("--replace-after", replaceAfter));
   }
 
   /**

@@ -20,6 +20,7 @@ import org.jspecify.annotations.NullMarked;
  * @param scrubBytesPerSecond how fast it verifies its files in the background; 0 for never
  * @param requireAllFounders whether the first election needs the votes of all founding members
  * @param maxLoopStall how long its event loop may be blocked until liveness fails; zero for ever
+ * @param replaceAfter how long a voter may be silent until a learner replaces it; zero for ever
  */
 @NullMarked
 public record ServerOptions(
@@ -33,10 +34,39 @@ public record ServerOptions(
     boolean autoRepair,
     long scrubBytesPerSecond,
     boolean requireAllFounders,
-    Duration maxLoopStall) {
+    Duration maxLoopStall,
+    Duration replaceAfter) {
   /** The options of a member without flags. */
   public static final ServerOptions DEFAULTS =
       new OptionFlags().check(List.of(), List.of(), warning -> {});
+
+  /** Without the replacement of silent voters. */
+  public ServerOptions(
+      Limits limits,
+      KeepAlive keepAlive,
+      HttpOptions http,
+      Set<FeatureGate> gates,
+      List<String> httpUrls,
+      List<String> morePeerUrls,
+      boolean forceNewCluster,
+      boolean autoRepair,
+      long scrubBytesPerSecond,
+      boolean requireAllFounders,
+      Duration maxLoopStall) {
+    this(
+        limits,
+        keepAlive,
+        http,
+        gates,
+        httpUrls,
+        morePeerUrls,
+        forceNewCluster,
+        autoRepair,
+        scrubBytesPerSecond,
+        requireAllFounders,
+        maxLoopStall,
+        Duration.ZERO);
+  }
 
   /** With a liveness that no blocked loop fails. */
   public ServerOptions(
