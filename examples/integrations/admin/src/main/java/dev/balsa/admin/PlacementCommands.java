@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -169,9 +170,6 @@ final class PlacementCommands {
   }
 
   abstract static class OnUnexpected extends Planned {
-    @Parameters(paramLabel = "SHARD")
-    long shard;
-
     @Option(
         names = "--host",
         required = true,
@@ -180,7 +178,7 @@ final class PlacementCommands {
     long host;
 
     /** Runs the call on the replica's host, if the replica is listed and the operator confirms. */
-    int settle(String consequence, Calls.Rpc<Empty> rpc, String result)
+    int settle(long shard, String consequence, Calls.Rpc<Empty> rpc, String result)
         throws InterruptedException, IOException {
       Calls calls = tool.connect(0);
       List<StoredReplica> found =
@@ -193,18 +191,70 @@ final class PlacementCommands {
                 .formatted(host, shard));
       }
       if (isConfirmed(Listings.unexpected(found), List.of(), consequence)) {
-        calls.onHost(calls.survey().answered.getOrDefault(host, calls.survey().any(0, 0)), rpc);
-        tool.terminal.done(result + " the replica of shard " + shard + " on host " + host);
+        run(calls, shard, rpc, result);
       }
       return 0;
     }
+
+    void run(Calls calls, long shard, Calls.Rpc<Empty> rpc, String result)
+        throws InterruptedException {
+      calls.onHost(calls.survey().answered.getOrDefault(host, calls.survey().any(0, 0)), rpc);
+      tool.terminal.done(result + " the replica of shard " + shard + " on host " + host);
+    }
   }
 
-  @Command(name = "discard", description = "Delete an unexpected replica and its data.")
+  @Command(name = "discard", description = "Delete unexpected replicas and their data.")
   static final class Discard extends OnUnexpected {
+    /** The reason as every release reports it. The protocol has no code for it. */
+    private static final String COMPACTED =
+        "the entries that could show it to be obsolete are compacted";
+
+    @Parameters(
+        paramLabel = "SHARD",
+        arity = "0..1",
+        description = "Default: all that the host keeps only because a log is compacted.")
+    @Nullable Long shard;
+
     @Override
     public Integer call() throws InterruptedException, IOException {
+      return shard == null ? discardCompacted() : discard(shard);
+    }
+
+    /** A replica that is known to differ, or may be the last with data, has to be named. */
+    private int discardCompacted() throws InterruptedException, IOException {
+      Calls calls = tool.connect(0);
+      List<StoredReplica> kept =
+          calls.unexpected().stream().filter(each -> each.getHost() == host).toList();
+      List<StoredReplica> found =
+          kept.stream()
+              .filter(each -> each.getProblem().equals(COMPACTED))
+              .filter(each -> calls.survey().hasLeader(each.getGroup()))
+              .toList();
+      String rest =
+          "host %s keeps %s unexpected replicas for other reasons, or of shards without a leader; see 'unexpected', and name each shard"
+              .formatted(host, kept.size() - found.size());
+      if (found.isEmpty()) {
+        throw new AdminException(
+            kept.isEmpty()
+                ? "host " + host + " has no unexpected replica; 'unexpected' lists them"
+                : rest);
+      }
+      String consequence =
+          "deletes these %s replicas, which may hold writes that their shards lack"
+              .formatted(found.size());
+      List<String> warnings = found.size() < kept.size() ? List.of(rest) : List.of();
+      if (isConfirmed(Listings.unexpected(found), warnings, consequence)) {
+        for (StoredReplica each : found) {
+          long id = each.getGroup();
+          run(calls, id, stub -> stub.discardReplica(AdminTool.target(id, host)), "discarded");
+        }
+      }
+      return 0;
+    }
+
+    private int discard(long shard) throws InterruptedException, IOException {
       return settle(
+          shard,
           "deletes that replica, which may hold writes that the shard lacks",
           stub -> stub.discardReplica(AdminTool.target(shard, host)),
           "discarded");
@@ -215,9 +265,13 @@ final class PlacementCommands {
       name = "reinstate",
       description = "Place a shard on an unexpected replica and its fellow members.")
   static final class Reinstate extends OnUnexpected {
+    @Parameters(paramLabel = "SHARD")
+    long shard;
+
     @Override
     public Integer call() throws InterruptedException, IOException {
       return settle(
+          shard,
           "serves the shard from that replica, without the writes that it lacks; other copies keep their files",
           stub -> stub.reinstateReplica(AdminTool.target(shard, host)),
           "reinstated");

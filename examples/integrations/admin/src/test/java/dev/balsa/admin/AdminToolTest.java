@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.admin;
 
+import static dev.balsa.raft.waiting.GroupWaits.awaitServed;
 import static dev.balsa.raft.waiting.Waits.await;
 import static dev.balsa.raft.waiting.Waits.awaitAsserted;
 import static dev.balsa.raft.waiting.Waits.awaitValue;
@@ -43,6 +44,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -388,8 +390,38 @@ class AdminToolTest {
     await(() -> column("unexpected", "host").equals(List.of("2")));
     assertThat(column("reinstate 7 --host 2 --dry-run", "members")).containsExactly("[1,2]");
     fails(1, "discard 7 --host 1 --yes", "no unexpected replica");
+    fails(1, "discard --host 2 --yes", "keeps 1 unexpected replicas for other reasons");
     fails(1, "discard 7 --host 2", "not confirmed");
     run(0, "discard 7 --host 2 --yes");
+    await(() -> column("unexpected", "host").isEmpty());
+  }
+
+  @Test
+  void discardsAllCompactedReplicasOfAHostAfterOneQuestion() throws Exception {
+    cluster.options = node -> node.trailingEntries(0);
+    start(true);
+    for (long shard : List.of(7L, 8L)) {
+      run(0, "create " + shard + " --hosts 1,2,3");
+      cluster.awaitSettledShard(shard, 1, 2, 3);
+    }
+    cluster.host(3).stop();
+    for (long shard : List.of(7L, 8L)) {
+      awaitServed(() -> cluster.host(1).shards.resize(shard, Set.of(1L, 2L)));
+      for (int host : List.of(1, 2)) {
+        var replica = cluster.host(host).shards.replica(shard).get().node();
+        replica.readIndex().get();
+        replica.takeSnapshot().get();
+      }
+    }
+    cluster.restart(3);
+    await(
+        () ->
+            column("unexpected", "reason").stream().filter(why -> why.contains("compacted")).count()
+                == 2);
+    fails(1, "discard --host 2 --yes", "host 2 has no unexpected replica");
+    fails(1, "discard --host 3", "not confirmed");
+    assertThat(column("discard --host 3 --dry-run", "shard")).containsExactly("7", "8");
+    run(0, "discard --host 3 --yes");
     await(() -> column("unexpected", "host").isEmpty());
   }
 

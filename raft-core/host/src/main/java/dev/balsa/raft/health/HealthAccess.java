@@ -2,6 +2,7 @@
 package dev.balsa.raft.health;
 
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -18,13 +19,16 @@ public final class HealthAccess {
   private static volatile @Nullable Function<Object, Calls> calls;
   private static volatile @Nullable Function<Object, ApplyProgress> progress;
   private static volatile @Nullable Function<Object, ReplicaNotes> notes;
+  private static volatile @Nullable Consumer<Object> replacements;
 
   private HealthAccess() {}
 
   public static void registerNode(
       Function<Object, Calls> callsOf,
       Function<Object, ApplyProgress> progressOf,
-      Function<Object, ReplicaNotes> notesOf) {
+      Function<Object, ReplicaNotes> notesOf,
+      Consumer<Object> countReplacement) {
+    replacements = countReplacement;
     notes = notesOf;
     calls = callsOf;
     progress = progressOf;
@@ -33,6 +37,11 @@ public final class HealthAccess {
   /** Those of the host of a {@code RaftNode}. */
   public static Calls callsOf(Object node) {
     return Objects.requireNonNull(calls).apply(node);
+  }
+
+  /** Counts a replaced host in the metrics of a {@code RaftNode}. */
+  public static void countReplacement(Object node) {
+    Objects.requireNonNull(replacements).accept(node);
   }
 
   /** That of a {@code RaftNode}. */

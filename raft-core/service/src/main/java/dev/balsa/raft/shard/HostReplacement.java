@@ -308,6 +308,7 @@ final class HostReplacement implements Dispatcher.Follower {
 
   private void onStep(long host, String step) {
     if (begun.add(host)) {
+      HealthAccess.countReplacement(cluster.node());
       LOG.warn(
           "host {}: replaces host {}, silent for {} ms",
           cluster.self(),

@@ -5,9 +5,14 @@ import static dev.balsa.raft.shard.Hosts.SHARD;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.diagnosis.Diagnosis;
+import dev.balsa.raft.node.TestCluster;
 import dev.balsa.raft.shard.ShardInfo.Phase;
+import dev.balsa.raft.spi.CheckControl.Findings;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -23,7 +28,8 @@ class HostReplacementTest {
 
   /** One letter for each host's zone; a hyphen for none. Host 1 leads the catalog. */
   private void begin(String zones) {
-    hosts.options = options -> options.replaceAfter(Duration.ofMillis(LIMIT));
+    hosts.options =
+        hosts.options.andThen(options -> options.replaceAfter(Duration.ofMillis(LIMIT)));
     for (int id = 1; id <= zones.length(); id++) {
       hosts.zones.put((long) id, zones.substring(id - 1, id).replace("-", ""));
     }
@@ -98,6 +104,7 @@ class HostReplacementTest {
     kill(3);
     assertOn(1L, 2L, 4L);
     assertThat(cluster().catalog().draining).isEmpty();
+    assertThat(hosts.running.get(1L).metrics().hostsReplaced.value()).isOne();
     assertThat(notices()).containsPattern("host 3 has been silent .* start it, or remove it");
     kill(1);
     assertOn(2L, 4L, 5L);
@@ -201,6 +208,114 @@ class HostReplacementTest {
     assertThat(shard().phase()).isEqualTo(Phase.JOINING);
     assertThat(move).isNotDone();
     assertThat(notices()).contains("shards [7] have no quorum, or another operation");
+  }
+
+  /**
+   * Host 4 needs over twice the limit to catch up with a shard's log. Returns a pump for its link.
+   */
+  private Runnable beginWithSlowTarget() {
+    hosts.options = options -> options.maxBytesPerAppend(1).maxInflightAppends(1);
+    begin("-----");
+    for (int i = 0; i < 250; i++) {
+      hosts.propose(1, new Leases.Add(0));
+    }
+    Queue<Map.Entry<Long, Runnable>> delayed = new ArrayDeque<>();
+    hosts.network.intercept(
+        (message, delivery) -> {
+          if (message.to() == 4) {
+            delayed.add(Map.entry(hosts.trueTime() + 100, delivery));
+          } else {
+            delivery.run();
+          }
+        });
+    return () -> {
+      while (!delayed.isEmpty() && delayed.peek().getKey() <= hosts.trueTime()) {
+        delayed.remove().getValue().run();
+      }
+    };
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aSlowCopyIsNotCancelledAndADrainComesFirst(boolean isDrain) {
+    Runnable pump = beginWithSlowTarget();
+    long start = hosts.trueTime();
+    if (isDrain) {
+      var unused = hosts.on(1).drain(2);
+    }
+    hosts.crash(3);
+    while (hosts.trueTime() < start + 3 * LIMIT - (isDrain ? LIMIT : 0)) {
+      pump.run();
+      hosts.step();
+    }
+    assertThat(shard().phase()).isEqualTo(Phase.CATCHING_UP);
+    assertThat(shard().move().to()).isEqualTo(4);
+    assertThat(notices()).contains(isDrain ? "waits for the drain" : "is being replaced");
+    assertThat(cluster().voters().contains(3L)).isEqualTo(isDrain);
+  }
+
+  @Test
+  void theServiceGoesOnIfTheSpareDiesWhileItIsPromoted() {
+    begin("-----");
+    hosts.crash(3);
+    hosts.runUntil(() -> cluster().members().isVoter(4));
+    hosts.crash(4);
+    assertThat(hosts.propose(1, new Leases.Add(1))).isEqualTo(6);
+    hosts.run(3 * LIMIT);
+    assertOn(1L, 2L, 5L);
+  }
+
+  @Test
+  void anOddHostIsNeverChosen() {
+    begin("-----");
+    var catalog = hosts.on(1).catalog();
+    Findings findings = new Findings(catalog.status().appliedIndex(), 0, List.of(4L), List.of());
+    var checks = new Catalog(1).machineControl().orElseThrow().checks().orElseThrow();
+    hosts.await(catalog.propose(checks.findingsEntry(findings)));
+    kill(3);
+    assertOn(1L, 2L, 5L);
+  }
+
+  @Test
+  void noFurtherMoveBeginsOnceTheHostAnswers() {
+    begin("----");
+    for (long id = 8; id < 8 + HostSteps.MAX_MOVES; id++) {
+      hosts.await(hosts.on(1).create(id, Hosts.FIRST));
+    }
+    hosts.beforeStart = HostReplacementTest::failOnHost4;
+    hosts.crash(3);
+    hosts.run(LIMIT + 4_000);
+    assertThat(cluster().catalog().moving).hasSize(HostSteps.MAX_MOVES);
+    hosts.start(3);
+    hosts.run(2_000);
+    hosts.beforeStart = id -> {};
+    hosts.run(2 * LIMIT);
+    assertThat(cluster().catalog().shardsOf(3)).hasSize(1);
+  }
+
+  @Test
+  void aShardWithoutAQuorumIsLeftToTheOperatorsRecovery() {
+    begin("----");
+    hosts.await(hosts.on(1).create(8, Set.of(2L, 3L)));
+    kill(3);
+    assertOn(1L, 2L, 4L);
+    assertThat(notices()).contains("shards [8] have no quorum");
+    hosts.await(hosts.on(2).recover(hosts.await(hosts.on(2).planRecovery(8, 0))));
+    hosts.run(5_000);
+    assertThat(notices()).contains("no replica and no vote left");
+  }
+
+  @Test
+  void aHostThatDiesDuringItsRepairIsLeftToTheOperator() {
+    begin("----");
+    hosts.await(hosts.on(1).delete(SHARD));
+    hosts.crash(3);
+    hosts.disks.put(3L, TestCluster.disk(3, 999));
+    hosts.start(3);
+    hosts.runUntil(() -> !cluster().members().isVoter(3));
+    kill(3);
+    assertThat(cluster().voters()).containsExactly(1L, 2L);
+    assertThat(notices()).contains("it was being repaired");
   }
 
   @ParameterizedTest
