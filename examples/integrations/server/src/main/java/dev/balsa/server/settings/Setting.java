@@ -199,12 +199,14 @@ public enum Setting {
       "Commands that may be skipped if apply throws everywhere");
 
   final String key;
+  private final String plainKey;
   final Syntax syntax;
   final String defaultText;
   private final String description;
 
   Setting(String key, Syntax syntax, String defaultText, String description) {
     this.key = key;
+    this.plainKey = plain(key);
     this.syntax = syntax;
     this.defaultText = defaultText;
     this.description = description;
@@ -218,7 +220,7 @@ public enum Setting {
   /** Ignores case, separators and the prefix {@code balsa}. */
   public static Optional<Setting> named(String name) {
     String plain = plain(name);
-    return Stream.of(values()).filter(each -> plain(each.key).equals(plain)).findFirst();
+    return Stream.of(values()).filter(each -> each.plainKey.equals(plain)).findFirst();
   }
 
   static String plain(String name) {

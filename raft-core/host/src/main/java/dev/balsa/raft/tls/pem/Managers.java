@@ -43,7 +43,8 @@ public final class Managers {
   }
 
   private static KeyStore emptyStore() throws GeneralSecurityException, IOException {
-    KeyStore store = KeyStore.getInstance("PKCS12");
+    // The store never leaves memory. PKCS12 would run 10,000 rounds of PBKDF2 twice for each key.
+    KeyStore store = KeyStore.getInstance("JKS");
     store.load(null, null);
     return store;
   }
