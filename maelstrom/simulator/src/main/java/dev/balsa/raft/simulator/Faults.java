@@ -32,6 +32,10 @@ public final class Faults {
   /** What each seed has: a run in which nobody but the first leader leads proves little. */
   private static final List<FaultKind> ALWAYS = List.of(FaultKind.TRANSFER, FaultKind.AMBUSH);
 
+  /** Without these, few seeds with {@code replaceAfter} would replace a host. */
+  private static final List<FaultKind> FOR_REPLACEMENTS =
+      List.of(FaultKind.OUTAGE, FaultKind.SPARE);
+
   /** Most mistakes take longer, and then follow each other at once. */
   private static final long MISTAKE_NANOS = 4_000_000_000L;
 
@@ -168,17 +172,41 @@ public final class Faults {
         NEWEST_LEVEL);
   }
 
-  /** Each seed draws every feature by itself, and a quarter of the kinds that go with them. */
-  static Faults mixed() {
-    Mix mix = Mix.NONE.with(50, Feature.values()).with(33, Feature.REPAIR, Feature.PRESET);
+  /**
+   * Each seed draws the other features by itself, and a quarter of the kinds that go with them.
+   *
+   * @param replaces whether all seeds have {@code replaceAfter}, or none
+   */
+  static Faults mixed(boolean replaces) {
+    Mix mix =
+        Mix.NONE
+            .with(50, Feature.values())
+            .with(33, Feature.REPAIR, Feature.PRESET)
+            .with(replaces ? 100 : 0, Feature.REPLACE_AFTER);
     Set<Feature> all = EnumSet.allOf(Feature.class);
+    all.removeIf(feature -> mix.percent().get(feature) == 0);
     Set<Feature> mistakes = EnumSet.of(Feature.MISTAKES);
     return mixed(
             kind -> kind.mixesWith(all) || kind.mixesWith(mistakes),
             (kind, chance) ->
                 kind.mixesWith(mix.draw(chance))
-                    && (ALWAYS.contains(kind) || chance.fork("has " + kind).oneIn(4)))
+                    && (ALWAYS.contains(kind)
+                        || FOR_REPLACEMENTS.contains(kind)
+                        || chance.fork("has " + kind).oneIn(4)))
         .with(mix);
+  }
+
+  /** Hosts die one after another, and no operator acts. Half of the seeds have shards. */
+  static Faults unattendedDeaths() {
+    FaultKind kind = FaultKind.UNATTENDED_DEATHS;
+    Mix mix =
+        Mix.NONE
+            .with(100, Feature.REPLACE_AFTER)
+            .with(50, Feature.SHARDS, Feature.DATABASES, Feature.REPAIR)
+            .with(33, Feature.TIME, Feature.LEASES, Feature.PRESET);
+    // At once, before the sharded workload can retire one of the five hosts.
+    Plan plan = (chance, horizon) -> Stream.of(new Strike(kind, 0, 0, chance.nextLong()));
+    return new Faults(kind::equals, plan).with(mix);
   }
 
   /** Each seed has one of these kinds, so that its bounds apply. */

@@ -451,7 +451,7 @@ public record Profile(String name, String story, int members, Duration duration,
               "each seed draws its features, shards among them, and its faults",
               3,
               HALF_MINUTE,
-              Faults.mixed()),
+              Faults.mixed(false)),
           of(
               "transitions",
               "members fail just after a configuration commits, or while they get a snapshot",
@@ -531,7 +531,19 @@ public record Profile(String name, String story, int members, Duration duration,
               "a sharded cluster is restored or loses volumes or hosts, and an operator recovers it",
               5,
               Duration.ofSeconds(10),
-              Faults.drills()));
+              Faults.drills()),
+          new Profile(
+              "dead-hosts",
+              "mixed with long outages, in which the cluster replaces hosts by itself",
+              3,
+              HALF_MINUTE,
+              Faults.mixed(true)),
+          new Profile(
+              "dead-host-drills",
+              "hosts die one after another, and the cluster replaces each with no operator",
+              3,
+              HALF_MINUTE,
+              Faults.unattendedDeaths()));
 
   private static Profile of(String name, String story, int members, FaultKind... kinds) {
     return new Profile(name, story, members, MINUTE, Faults.all(kinds));

@@ -133,6 +133,7 @@ public record SeedResult(
     }
     SortedMap<String, Long> counts = new TreeMap<>(faults(nemesis));
     counts.putAll(world.levels().events());
+    counts.putAll(world.replacements().counts());
     return new SeedResult(
         seed,
         violation == null ? null : violation.toString(),

@@ -69,7 +69,9 @@ public enum Property {
   /** No member stops by itself, and no code throws. */
   NO_FAILURE("No Failure"),
   /** No automatic choice crowds a zone without need, and the hosts' priorities settle. */
-  ZONES("Zones");
+  ZONES("Zones"),
+  /** Only a silent host is replaced, no group becomes weaker by it, and a dead one is replaced. */
+  REPLACEMENT("Replacement");
 
   private final String title;
 

@@ -89,7 +89,9 @@ public final class MemberRepair {
 
   /** Whether it was a voter when it lost a directory, and the operator has not changed its role. */
   public boolean isOwedItsVote() {
-    return wasVoter && !world.operator().hasChanged(member.id());
+    return wasVoter
+        && !world.operator().hasChanged(member.id())
+        && !world.replacements().wasReplaced(Observed.GROUP, member.id());
   }
 
   private boolean isBoundBy(Membership membership) {

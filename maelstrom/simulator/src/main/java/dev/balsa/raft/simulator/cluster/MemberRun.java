@@ -15,6 +15,7 @@ import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.Situation;
 import dev.balsa.raft.simulator.disk.Watch;
+import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.host.HostProcess;
 import dev.balsa.raft.simulator.host.LeaderCallbacks;
 import dev.balsa.raft.simulator.host.Machine;
@@ -88,6 +89,12 @@ final class MemberRun<R> extends Program {
     builder
         .transport(world.setup().wiring().transport(member.id(), process().transport()))
         .options(drawOptions());
+    // A drill needs spares that fit every voter.
+    if (world.has(Feature.REPLACE_AFTER)
+        && !world.hasOneKindOfFault()
+        && world.chance().fork("has zones").oneIn(2)) {
+      builder.options(own -> own.zone("z" + world.chance().fork("zone", member.id()).below(3)));
+    }
   }
 
   @Override
@@ -181,6 +188,13 @@ final class MemberRun<R> extends Program {
       if (event instanceof TraceEvent.RoleChanged now && now.role() != RoleType.FOLLOWER) {
         member.repair().onCampaign(view, process().storage().corruptEntries(Observed.GROUP));
       }
+    }
+    if (event instanceof TraceEvent.Configured now
+        && view.isLeader()
+        && !world.operator().hasAskedFor(view.membership(), now.membership())) {
+      world
+          .replacements()
+          .onChange(member.id(), watch.group(), view.membership(), now.membership());
     }
     if (event instanceof TraceEvent.RoleChanged now && now.role() == RoleType.LEADER) {
       world.operator().onElected();

@@ -72,6 +72,12 @@ public final class MembershipPlan {
     return Quorums.isMajority(voters().plus(IdSet.of(missing)), members);
   }
 
+  /** Whether these members stay a majority if each other learner takes the vote of one of them. */
+  boolean hasMajorityAfterSwaps(LongPredicate members) {
+    long others = learners.stream().filter(id -> !members.test(id)).count();
+    return voters.stream().filter(members::test).count() - others > voters.size() / 2;
+  }
+
   public int size() {
     return voters.size() + learners.size();
   }

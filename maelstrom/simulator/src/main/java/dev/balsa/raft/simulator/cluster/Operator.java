@@ -13,6 +13,7 @@ import dev.balsa.raft.simulator.check.Configurations;
 import dev.balsa.raft.simulator.check.NodeView;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Quorums;
+import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.simulator.time.Trace;
 import dev.balsa.raft.spi.MachineControl;
@@ -28,6 +29,7 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
+import java.util.stream.Stream;
 
 /**
  * Whoever runs the cluster: changes who is a member, by the host's own API, starts newcomers, shuts
@@ -168,7 +170,7 @@ public final class Operator<R> {
       canGoOn &= keepsQuorum(next, members);
     }
     for (Request request : requests) {
-      canGoOn &= request.plan.hasMajority(members);
+      canGoOn &= hasMajority(request.plan, members);
     }
     return canGoOn && world.oracle().dataSurvives(members, this::staysVoter);
   }
@@ -180,14 +182,32 @@ public final class Operator<R> {
         && requests.stream().allMatch(request -> request.voters.contains(id));
   }
 
+  /** Whether an open request concerns all members whose role differs between these two. */
+  boolean hasAskedFor(Membership before, Membership next) {
+    List<Long> ids =
+        Stream.concat(before.members().stream(), next.members().stream())
+            .map(Member::id)
+            .filter(
+                id ->
+                    before.contains(id) != next.contains(id)
+                        || before.voters().contains(id) != next.voters().contains(id))
+            .toList();
+    return requests.stream().anyMatch(request -> request.plan.touched().containsAll(ids));
+  }
+
   /** Whether a change that concerns this member was ever asked for. */
   boolean hasChanged(long id) {
     return changed.contains(id);
   }
 
-  private static boolean keepsQuorum(Membership membership, LongPredicate members) {
+  private boolean keepsQuorum(Membership membership, LongPredicate members) {
     return Quorums.isQuorum(membership, members)
-        && new MembershipPlan(membership).hasMajority(members);
+        && hasMajority(new MembershipPlan(membership), members);
+  }
+
+  private boolean hasMajority(MembershipPlan plan, LongPredicate members) {
+    return plan.hasMajority(members)
+        && (!world.has(Feature.REPLACE_AFTER) || plan.hasMajorityAfterSwaps(members));
   }
 
   /** Whether this one is a member, or may come to be. */
@@ -296,7 +316,7 @@ public final class Operator<R> {
     Request request = new Request(plan, member.view());
     invited.clear();
     if (plan.isEmpty()
-        || !plan.hasMajority(world::isSound)
+        || !hasMajority(plan, world::isSound)
         || !canGoOn(world::isSound)
         || (world.repairs() && !staysRepairable(plan))) {
       return false;

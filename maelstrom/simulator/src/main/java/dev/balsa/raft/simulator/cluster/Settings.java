@@ -31,7 +31,7 @@ public final class Settings {
   static NodeOptions draw(
       SeededRandom chance, Set<Feature> features, boolean withoutPreVote, Focus focus) {
     NodeOptions.Builder builder = Cluster.with(features, builder(chance, focus));
-    return (withoutPreVote ? builder.preVote(false) : builder).build();
+    return (withoutPreVote ? builder.preVote(false).replaceAfter(Duration.ZERO) : builder).build();
   }
 
   /** The same, for a member on which pre-vote has been switched on. */

@@ -66,6 +66,13 @@ public final class MembershipFaults {
     }
   }
 
+  /** Adds a learner that is not promoted automatically, unless the group has two learners. */
+  public static void addSpare(World<?> world, SeededRandom chance, MembershipPlan plan) {
+    if (plan.learners().size() < MAX_GROWTH) {
+      world.operator().admit(chance, plan::addLearner);
+    }
+  }
+
   /** A learner is to vote. */
   public static void promote(World<?> world, SeededRandom chance, MembershipPlan plan) {
     long learner = any(plan.untouched(plan.learners()), chance);

@@ -58,6 +58,7 @@ public abstract class Cluster<M extends Machine> {
 
   private final Triggers triggers;
   private final LevelUpgrade levels;
+  private final ReplacementChecker replacements;
   private final Map<Long, FailingCommands> failingCommands = new TreeMap<>();
   private final boolean setsLeases;
   private long crashes;
@@ -76,6 +77,7 @@ public abstract class Cluster<M extends Machine> {
     this.trace = new Trace(scheduler);
     this.triggers = new Triggers(marks, trace);
     this.levels = new LevelUpgrade(this);
+    this.replacements = new ReplacementChecker(this);
     this.groups = new Groups(options, this::onViolation);
     this.turnDelays = chance.fork("turn delays");
     this.network = new SimulatedNetwork(scheduler, chance, trace);
@@ -88,11 +90,15 @@ public abstract class Cluster<M extends Machine> {
             id -> member(id).transport());
   }
 
-  /** Adds repair, automatic skips, the preset and early checks, if they are among the features. */
+  /** Adds the options that these features stand for. */
   public static NodeOptions.Builder with(Set<Feature> features, NodeOptions.Builder options) {
     options.repair(features.contains(Feature.REPAIR));
     // So few that some seeds reach the limit, and the operator has to skip.
     options.automaticSkipsPerMinute(features.contains(Feature.AUTOMATIC_SKIPS) ? 3 : 0);
+    if (features.contains(Feature.REPLACE_AFTER)) {
+      // Above three of the longest election timeouts, and below many crashes and partitions.
+      options.preVote(true).checkQuorum(true).replaceAfter(Duration.ofSeconds(2));
+    }
     // The preset's own interval would never end within a run.
     if (features.contains(Feature.PRESET)) {
       options.stateCheckInterval(Duration.ofSeconds(3)).preset();
@@ -274,6 +280,10 @@ public abstract class Cluster<M extends Machine> {
   /** The feature levels that the hosts support. */
   public final LevelUpgrade levels() {
     return levels;
+  }
+
+  public final ReplacementChecker replacements() {
+    return replacements;
   }
 
   public final SeededRandom chance() {

@@ -17,7 +17,8 @@ public enum Feature {
   ALL_FOUNDERS,
   PRESET,
   AUTOMATIC_SKIPS,
-  EARLY_CHECKS;
+  EARLY_CHECKS,
+  REPLACE_AFTER;
 
   /** Its name in reports. */
   @Override

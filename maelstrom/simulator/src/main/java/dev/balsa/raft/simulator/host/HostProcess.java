@@ -140,6 +140,7 @@ public final class HostProcess implements Turns.Member {
         coreEvents++;
       }
       cluster.triggers().onTrace(machine.id(), watch, event);
+      cluster.replacements().onTrace(machine.id(), watch, event);
       running.onTrace(watch, event);
       watch.onTrace(event);
     };

@@ -32,6 +32,7 @@ import dev.balsa.raft.simulator.sharded.ProblemDrills;
 import dev.balsa.raft.simulator.sharded.ShardFaults;
 import dev.balsa.raft.simulator.story.AimedStories;
 import dev.balsa.raft.simulator.story.ApplyStories;
+import dev.balsa.raft.simulator.story.DeathDrill;
 import dev.balsa.raft.simulator.story.ElectionStories;
 import dev.balsa.raft.simulator.story.LinkStories;
 import dev.balsa.raft.simulator.story.MemberStories;
@@ -227,7 +228,17 @@ public enum FaultKind {
   APPLY_OVERLOAD(
       soon(), new Span(56_000, 56_000), story(ApplyStories::new, ApplyStories::overload)),
 
-  // Procedures: an operator's work of several steps. They run one after the other.
+  // For hosts with replaceAfter.
+  OUTAGE(
+      new Span(500, 3_000),
+      new Span(2_000, 12_000),
+      Victims.oftenLeader((world, host) -> host.keepDown())),
+  LONG_ISOLATION(seldom(), new Span(1_500, 12_000), Victims.oftenLeader(NetworkFaults::isolate)),
+  SPARE(new Span(500, 1_500), moment(), change(MembershipFaults::addSpare)),
+
+  // Procedures: work of several steps, mostly an operator's. They run one after the other.
+  UNATTENDED_DEATHS(
+      soon(), moment(), service(DeathDrill::run).or(drill(Drills::loseHostsUnattended))),
   EMPTY_MEMBERS(soon(), moment(), mistake(DirectoryMistakes::emptyAny)),
   EMPTY_ALL_AND_CORRUPT_ONE(soon(), moment(), mistake(DirectoryMistakes::emptyAllAndCorruptOne)),
   EMPTY_AND_JOIN(soon(), moment(), mistake(DirectoryMistakes::emptyAndJoin)),
@@ -385,12 +396,12 @@ public enum FaultKind {
 
   /** Whether it lets time pass until it has ended, so that the next such kind has to wait. */
   public boolean isProcedure() {
-    return compareTo(EMPTY_MEMBERS) >= 0;
+    return compareTo(UNATTENDED_DEATHS) >= 0;
   }
 
   /** Whether it is one of the {@code operator} profiles' mistakes. */
   public boolean isOperatorMistake() {
-    return isProcedure() && !isDrill();
+    return compareTo(EMPTY_MEMBERS) >= 0 && !isDrill();
   }
 
   /** Whether it is one of the {@link Drills}. */
@@ -407,6 +418,7 @@ public enum FaultKind {
       case LYING_DISK, STRAY_WRITE -> !repairs;
       case EMPTY_DISK, OLDER_COPY, MISTAKEN_CHANGE, STRANGER -> features.contains(Feature.MISTAKES);
       case ROLLBACK -> repairs && features.contains(Feature.MISTAKES);
+      case OUTAGE, LONG_ISOLATION, SPARE -> features.contains(Feature.REPLACE_AFTER);
       case STALE_REPLIES, SLOW_SNAPSHOTS, CRASH_AT_SNAPSHOT -> true;
       default ->
           isRepaired()

@@ -200,7 +200,7 @@ final class Advice {
             group,
             shards ->
                 group == Shards.CATALOG_GROUP
-                    ? shards.setCatalogVoters(ids)
+                    ? world.steps.setCatalogVoters(shards, ids)
                     : shards.resize(group, ids));
       }
       case DRAIN -> operator.count(ShardEvent.DRAIN, host, shards -> shards.drain(host));

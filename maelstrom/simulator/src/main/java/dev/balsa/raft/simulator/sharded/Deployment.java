@@ -53,6 +53,7 @@ public final class Deployment<R> extends Cluster<Server<R>> {
   final PlacementWorkload operator = new PlacementWorkload(this, admin);
   final ResizeWorkload resizes = new ResizeWorkload(this);
   final ZoneWorkload zones = new ZoneWorkload(this);
+  final AutomaticSteps steps = new AutomaticSteps(this);
   final ShardCallers<R> clients = new ShardCallers<>(this);
   final VersionWorkload<R> versions;
 

@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator.sharded;
 
 import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.simulator.check.Property;
@@ -420,6 +421,39 @@ public final class Drills {
                 Founding.generationOf(world.placements.of(Shards.CATALOG_GROUP).founding().index())
                     > 0),
         "the catalog has no new founding");
+  }
+
+  /** Hosts die one after another until three are left. Only then does the operator return. */
+  public void loseHostsUnattended() {
+    Map<Long, Integer> sizes = new TreeMap<>();
+    Stream.concat(world.operator.live.stream(), Stream.of(Shards.CATALOG_GROUP))
+        .forEach(group -> sizes.put(group, world.placements.of(group).voters().size()));
+    List<Runnable> returns = new ArrayList<>();
+    Set<Long> dead = new TreeSet<>();
+    for (Server<?> host : operator.anyHosts(world.members().size() - Deployment.REPLICAS)) {
+      // Hosts that die within replaceAfter of each other count as a partition, and are left alone.
+      world.passMillis(world.options().replaceAfter().toMillis() + random.between(1_000, 2_000));
+      returns.add(host.keepDown());
+      dead.add(host.id());
+      operator.eventually(Property.REPLACEMENT, () -> weakerGroups(sizes, dead));
+      world.operator.live.forEach(operator::use);
+    }
+    operator.requireEffect(!world.replacements().counts().isEmpty(), "no host was replaced");
+    returns.forEach(Runnable::run);
+  }
+
+  private List<String> weakerGroups(Map<Long, Integer> sizes, Set<Long> dead) {
+    List<String> problems = new ArrayList<>();
+    sizes.forEach(
+        (group, size) -> {
+          Membership now = world.placements.of(group);
+          if (now.voters().size() != size || dead.stream().anyMatch(now::isVoter)) {
+            problems.add(
+                "hosts %s are dead, and group %s has %s"
+                    .formatted(dead, group, PlacementChecker.describe(now)));
+          }
+        });
+    return problems;
   }
 
   /** A shard is created on a host that has just died for good. That succeeds or is refused. */

@@ -282,7 +282,7 @@ final class PlacementWorkload {
   private void move(ShardEvent kind, long shard, long from, long to) {
     admin.once(
         "move " + shard + " from " + from + " to " + to,
-        shards -> shards.move(shard, from, to),
+        shards -> world.steps.move(shards, shard, from, to),
         failure -> {
           if (failure.isEmpty()) {
             world.count(kind, 0);

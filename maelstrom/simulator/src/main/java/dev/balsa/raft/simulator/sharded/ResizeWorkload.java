@@ -78,9 +78,9 @@ final class ResizeWorkload {
         next);
   }
 
-  private static CompletableFuture<?> place(Shards<?, ?, ?> shards, long group, Set<Long> hosts) {
+  private CompletableFuture<?> place(Shards<?, ?, ?> shards, long group, Set<Long> hosts) {
     return group == Shards.CATALOG_GROUP
-        ? shards.setCatalogVoters(hosts)
+        ? world.steps.setCatalogVoters(shards, hosts)
         : shards.resize(group, hosts);
   }
 }

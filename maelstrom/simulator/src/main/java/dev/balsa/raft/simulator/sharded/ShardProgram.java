@@ -119,6 +119,9 @@ final class ShardProgram<C, R, M extends TypedMachine<C, R>> extends Program {
       world.checker(watch.group()).time.onConfigured(now.membership());
       if (watch.group() == Shards.CATALOG_GROUP) {
         world.zones.checker.onCatalogMembers(now.membership());
+        if (watch.view().isLeader()) {
+          world.steps.onMembers(id(), watch.view().membership(), now.membership());
+        }
       }
       if (Watch.beginsRecovery(now.membership())) {
         onRecovering(watch, now.membership().founding());

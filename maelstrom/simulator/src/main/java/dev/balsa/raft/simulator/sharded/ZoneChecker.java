@@ -11,6 +11,7 @@ import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.simulator.check.MemberLog;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.coverage.ShardEvent;
+import dev.balsa.raft.simulator.host.Feature;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -106,7 +107,8 @@ final class ZoneChecker {
   void onCatalogLog(ShardProgram<?, ?, ?> process, MemberLog log) {
     long from = Math.max(log.firstIndex(), scanned.getOrDefault(process.id(), 0L) + 1);
     scanned.put(process.id(), log.lastIndex());
-    if (usable.isEmpty() || process.shards().catalog().servingTerm() == 0) {
+    boolean replaces = world.has(Feature.REPLACE_AFTER);
+    if ((usable.isEmpty() && !replaces) || process.shards().catalog().servingTerm() == 0) {
       return;
     }
     RaftNode<?> catalog = process.shards().catalog();
@@ -114,6 +116,9 @@ final class ZoneChecker {
       Entry entry = log.entry(index);
       String text =
           catalog.machineControl().orElseThrow().skipper().orElseThrow().describe(entry.data());
+      if (replaces) {
+        world.steps.onCommand(process.id(), catalog.status().membership(), String.valueOf(text));
+      }
       Matcher move = DRAIN_MOVE.matcher(String.valueOf(text));
       if (move.matches()) {
         long shard = Long.parseLong(move.group(1));

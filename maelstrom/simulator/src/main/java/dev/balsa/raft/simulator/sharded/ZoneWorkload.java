@@ -149,8 +149,8 @@ final class ZoneWorkload {
         "rebalance " + move,
         shards ->
             move.group() == Shards.CATALOG_GROUP
-                ? shards.setCatalogVoters(Set.copyOf(move.after()))
-                : shards.move(move.group(), move.from(), move.to()),
+                ? world.steps.setCatalogVoters(shards, Set.copyOf(move.after()))
+                : world.steps.move(shards, move.group(), move.from(), move.to()),
         failure -> {
           if (failure.isEmpty()) {
             world.count(ShardEvent.REBALANCE, 0);

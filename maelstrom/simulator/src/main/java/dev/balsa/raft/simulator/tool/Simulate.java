@@ -322,7 +322,7 @@ public final class Simulate implements Callable<Integer> {
   }
 
   static BuiltIn builtIn(Profile profile, long seed) {
-    if (profile.name().equals("mixed")) {
+    if (profile.name().equals("mixed") || profile.name().startsWith("dead-host")) {
       return BuiltIn.with(profile.faults().features(seed));
     }
     if (profile.name().equals("apply-overload")) {

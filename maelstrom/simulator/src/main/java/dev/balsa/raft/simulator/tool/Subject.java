@@ -48,12 +48,12 @@ record Subject(Profile profile, long seed, Duration duration, @Nullable UserCode
   }
 
   private boolean isWide() {
-    return user == null && Set.of("shards", "mixed").contains(profile.name());
+    return user == null && Set.of("shards", "mixed", "dead-hosts").contains(profile.name());
   }
 
   /**
-   * The profile's, and with the built-in services of {@code shards} and {@code mixed} the wide
-   * workload.
+   * The profile's, and with the built-in services of {@code shards}, {@code mixed} and {@code
+   * dead-hosts} the wide workload.
    */
   Faults faults() {
     return isWide() ? profile.faults().wide().fromFeatureLevel(drawLevel()) : profile.faults();
@@ -78,6 +78,13 @@ record Subject(Profile profile, long seed, Duration duration, @Nullable UserCode
     return version() > 1 && SeededRandom.ofSeed(seed).fork("upgrade").oneIn(3);
   }
 
+  /** Half of the sharded seeds of {@code dead-hosts} have zones. */
+  private boolean hasZones() {
+    return profile.name().equals("dead-hosts")
+        && isSharded()
+        && SeededRandom.ofSeed(seed).fork("has zones").oneIn(2);
+  }
+
   private ShardedSimulation<?> builtInSharded() {
     return upgrades()
         ? ShardedSimulation.of(tallies(2)).upgradeFrom(tallies(1))
@@ -88,6 +95,9 @@ record Subject(Profile profile, long seed, Duration duration, @Nullable UserCode
   SeedResult run(Faults faults, @Nullable Consumer<String> lines) {
     if (isSharded()) {
       ShardedSimulation<?> sharded = user == null ? builtInSharded() : user.sharded();
+      if (hasZones()) {
+        sharded.zones();
+      }
       sharded.duration(shardedDuration()).faults(faults);
       return (lines == null ? sharded : sharded.trace(lines)).run(seed);
     }
@@ -107,7 +117,9 @@ record Subject(Profile profile, long seed, Duration duration, @Nullable UserCode
 
   /** The simulation as source code, without its duration and faults. */
   String source() {
-    return factorySource() + (user != null && user.hasPreset() ? ".preset()" : "");
+    return factorySource()
+        + (hasZones() ? ".zones()" : "")
+        + (user != null && user.hasPreset() ? ".preset()" : "");
   }
 
   private String factorySource() {

@@ -37,7 +37,10 @@ class MixedProfilesTest {
   @Test
   void anyTwoFeaturesAreDrawnWithAndWithoutEachOther() {
     List<SortedSet<String>> seeds =
-        LongStream.range(0, 200).mapToObj(Profile.named("mixed").faults()::features).toList();
+        LongStream.range(0, 400)
+            .mapToObj(
+                seed -> Profile.named(seed < 200 ? "mixed" : "dead-hosts").faults().features(seed))
+            .toList();
     for (Feature one : Feature.values()) {
       for (Feature other : Feature.values()) {
         assertThat(seeds)
@@ -54,7 +57,7 @@ class MixedProfilesTest {
 
   @Test
   void everyFeatureMeetsFaultsWithinAFewSeeds() {
-    SimulationReport report = SimulationReport.NONE;
+    SimulationReport report = SimulationReport.NONE.plus(run("dead-hosts", 8));
     for (long seed = 1; seed <= 10; seed++) {
       report = report.plus(run("mixed", seed));
     }
