@@ -249,13 +249,15 @@ public final class BalsaServer<C, R, M extends TypedMachine<C, R>> implements Au
      *
      * <p>If the first argument is {@code history} or {@code rewind}, it starts no server, works on
      * a {@link StoppedMember}, and returns. A generated project's {@code run-service} passes {@code
-     * train}, which calls a temporary cluster instead; see {@code docs/4-operate/deployment.md}.
+     * train}, which calls a temporary cluster instead and ends the process; see {@code
+     * docs/4-operate/deployment.md}.
      *
      * <p>A failure ends the process: with code 2 for a wrong setting, 5 if the peers refuse this
      * member's directory for good, and otherwise 1, as for a host name that does not resolve.
      */
     public void run(String... arguments) {
       ServerProcess.exitOnFailure(() -> ServerProcess.run(this, arguments));
+      ServerProcess.exitAfterTraining(arguments);
     }
 
     M machine() {

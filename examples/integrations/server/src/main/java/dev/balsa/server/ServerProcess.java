@@ -57,8 +57,20 @@ final class ServerProcess {
     }
   }
 
+  /** The rest of main could reach real data, and its threads would keep the build waiting. */
+  @SuppressWarnings("SystemExitOutsideMain") // it is the body of main
+  static void exitAfterTraining(String[] arguments) {
+    if (isTraining(arguments)) {
+      System.exit(0);
+    }
+  }
+
+  private static boolean isTraining(String[] arguments) {
+    return arguments.length == 3 && arguments[0].equals("train");
+  }
+
   static int run(BalsaServer.Builder<?, ?, ?> builder, String[] arguments) {
-    if (builder.training != null && arguments.length == 3 && arguments[0].equals("train")) {
+    if (builder.training != null && isTraining(arguments)) {
       try {
         builder.training.run(Path.of(arguments[1]), Integer.parseInt(arguments[2]));
         return 0;

@@ -43,10 +43,7 @@ record Training<C, R, Q, A, M extends TypedMachine<C, R>>(
    * the cluster serves, so that {@code balsa-admin} can train too.
    */
   void run(Path folder, int seconds) throws IOException {
-    // Without a constructor that makes more machines, the cluster has one member.
-    List<M> machines = new ArrayList<>(List.of(machine));
-    this.<M>create(machine.getClass(), List.of()).ifPresent(machines::add);
-    this.<M>create(machine.getClass(), List.of()).ifPresent(machines::add);
+    List<M> machines = List.of(newMachine(), newMachine(), newMachine());
     List<String> founders = new ArrayList<>();
     for (int id = 1; id <= machines.size(); id++) {
       try (var free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
@@ -81,6 +78,13 @@ record Training<C, R, Q, A, M extends TypedMachine<C, R>>(
       } while (System.nanoTime() - end < 0);
     }
     members.forEach(BalsaServer::close);
+  }
+
+  /** The application's own machine may have been given a real database, folder or client. */
+  private M newMachine() throws IOException {
+    String problem = "training needs a working constructor without parameters in ";
+    return this.<M>create(machine.getClass(), List.of())
+        .orElseThrow(() -> new IOException(problem + machine.getClass().getName()));
   }
 
   /** A value of each of the codec's types; none if it is not derived. */

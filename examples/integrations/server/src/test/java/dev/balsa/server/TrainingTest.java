@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -37,7 +38,7 @@ class TrainingTest extends Servers {
     }
   }
 
-  static final class Rejecting extends TypedStateMachine<Command, Long, Long> {
+  static class Rejecting extends TypedStateMachine<Command, Long, Long> {
     static final Protocol<Command, Long, Long, Long> PROTOCOL =
         Protocol.of(Command.class, Long.class, Long.class, Long.class);
     static final Set<Command> SEEN = ConcurrentHashMap.newKeySet();
@@ -79,6 +80,25 @@ class TrainingTest extends Servers {
         .containsExactlyInAnyOrder(new Erase(), new Paint(Color.RED, new Area("a", 1), List.of()));
     assertThat(directory.toFile().list((parent, name) -> name.startsWith("member"))).hasSize(3);
     assertThat(real).doesNotExist();
+  }
+
+  @Test
+  void sendsNothingToAMachineThatWasGivenAResource() throws Exception {
+    writeFolder();
+    List<Command> real = new CopyOnWriteArrayList<>();
+    var machine =
+        new Rejecting() {
+          @Override
+          protected Long apply(Command command, long index) {
+            real.add(command);
+            return 0L;
+          }
+        };
+    var builder = BalsaServer.of(Rejecting.PROTOCOL, machine, (unused, query) -> query);
+
+    int code = ServerProcess.run(builder, new String[] {"train", directory.toString(), "0"});
+    assertThat(real).isEmpty();
+    assertThat(code).isEqualTo(1);
   }
 
   /** Writes what {@code run-service} does, with TLS only on the remote port. */
