@@ -74,7 +74,7 @@ final class ServerProcess {
       try {
         builder.training.run(Path.of(arguments[1]), Integer.parseInt(arguments[2]));
         return 0;
-      } catch (IOException | RuntimeException e) {
+      } catch (Throwable e) {
         return report(e);
       }
     }
