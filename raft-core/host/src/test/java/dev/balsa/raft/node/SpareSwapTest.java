@@ -12,6 +12,7 @@ import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.context.GroupHealth;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -234,15 +235,28 @@ class SpareSwapTest {
 
   /** The zones of the members 1 to 5, of which 3 dies. */
   @ParameterizedTest
-  @CsvSource({"abcac, 5", "abcad, 3", "abaab, 4", "ababa, 5", "abadb, 5"})
-  void theSpareIsInTheVotersZoneOrKeepsTheSpread(String zones, long third) {
+  @CsvSource({
+    "abcac, 1 2 5",
+    "abcad, 1 2 3",
+    "abaab, 1 2 4",
+    "ababa, 1 2 5",
+    "abadb, 1 2 5",
+    "aabad, 1 2 4",
+    "aacbb, 1 2 3 4",
+    "abcda, 1 2 3 4"
+  })
+  void theSpareIsInTheVotersZoneOrKeepsTheSpread(String zones, String expected) {
+    long[] voters = Arrays.stream(expected.split(" ")).mapToLong(Long::parseLong).toArray();
     start(1, 2);
+    if (voters.length == 4) {
+      await(change(MembershipChange.none().promote(4)));
+    }
     for (TestMember member : cluster.all()) {
       cluster.crash(member.id);
       cluster.start(member.id, o -> o.zone("" + zones.charAt((int) member.id - 1)));
     }
     cluster.tickUntil(() -> members().members().stream().allMatch(m -> m.zone().isPresent()));
     crashFor(3, LONG);
-    assertServesWith(1, 2, third);
+    assertServesWith(voters);
   }
 }

@@ -14,7 +14,6 @@ import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.request.MembershipRequest;
 import dev.balsa.raft.node.sched.HostLogger;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -22,7 +21,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
-import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -149,7 +148,7 @@ public final class SpareSwap {
   /** One that has failed comes last, so that it blocks no other. Then the voter's zone is best. */
   private @Nullable Member bestSpare(Status status, long voter) {
     Member old = status.membership().member(voter);
-    return learners(status).stream()
+    return learners(status)
         .filter(each -> flawOf(status, voter, each) == null)
         .min(
             Comparator.comparing((Member each) -> failedAt.getOrDefault(each.id(), -1L))
@@ -158,19 +157,16 @@ public final class SpareSwap {
   }
 
   private String whyNoSpare(Status status, long voter) {
-    List<Member> learners = learners(status);
-    return learners.isEmpty()
-        ? "there is no learner to act as a spare"
-        : learners.stream()
-            .map(each -> "learner " + MemberId.text(each.id()) + " " + flawOf(status, voter, each))
-            .collect(Collectors.joining(", "));
+    return learners(status)
+        .map(each -> "learner " + MemberId.text(each.id()) + " " + flawOf(status, voter, each))
+        .reduce((first, second) -> first + ", " + second)
+        .orElse("there is no learner to act as a spare");
   }
 
-  private static List<Member> learners(Status status) {
+  private static Stream<Member> learners(Status status) {
     Membership members = status.membership();
     return members.members().stream()
-        .filter(each -> members.learners().contains(each.id()) && each.id() != status.self().id())
-        .toList();
+        .filter(each -> members.learners().contains(each.id()) && each.id() != status.self().id());
   }
 
   /** Why this learner cannot take the voter's place, or null. */
@@ -183,10 +179,8 @@ public final class SpareSwap {
       return "does not answer";
     } else if (mayBeOdd.test(id)) {
       return "may have a different state";
-    } else if (status.progress().stream().anyMatch(peer -> peer.id() == id && peer.storageFull())) {
-      return "has a full disk";
     } else if (!scope.core().isCaughtUp(id) || !AutoPromotion.keepsPace(scope.lag(), id)) {
-      return "has not caught up";
+      return "has not caught up or has a full disk";
     }
     return zoneFlawOf(status.membership(), status.membership().member(voter), learner);
   }
@@ -195,20 +189,26 @@ public final class SpareSwap {
     if (learner.zone().equals(voter.zone())) {
       return null;
     }
-    List<String> zones =
-        Arrays.stream(members.voters().toArray())
-            .mapToObj(id -> members.member(id).zone().orElse(""))
-            .toList();
-    int there = Collections.frequency(zones, learner.zone().orElse(""));
-    if (there == 0) {
+    List<String> zones = new ArrayList<>();
+    for (long id : members.voters().toArray()) {
+      zones.add(members.member(id).zone().orElse(""));
+    }
+    if (!zones.contains(learner.zone().orElse(""))) {
       // It may be a distant read replica, for which commits must not wait.
       return "is in a zone without a voter";
     }
+    long before = criticalZones(zones);
+    zones.set(zones.indexOf(voter.zone().orElse("")), learner.zone().orElse(""));
     // No swap is ever undone, so a zone's short outage would cost the group its spread for good.
-    int most = zones.stream().mapToInt(zone -> Collections.frequency(zones, zone)).max().orElse(0);
-    return there < Math.max(most, (zones.size() - 1) / 2)
-        ? null
-        : "would put too many voters into one zone";
+    return criticalZones(zones) > before ? "would put too many voters into one zone" : null;
+  }
+
+  /** The number of zones whose loss leaves no quorum. Shards choose their targets by it too. */
+  private static long criticalZones(List<String> zones) {
+    return zones.stream()
+        .distinct()
+        .filter(zone -> !zone.isEmpty() && 2 * Collections.frequency(zones, zone) >= zones.size())
+        .count();
   }
 
   boolean isOwn(MembershipRequest request) {
