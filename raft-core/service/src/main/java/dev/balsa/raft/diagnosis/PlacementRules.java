@@ -69,7 +69,7 @@ record PlacementRules(ServiceRules service, GroupView group) {
 
   /** Without shards, only the operator promotes a learner. */
   void findUnpromotedLearners() {
-    List<Long> absent = group.details(group.latest).absentVoters();
+    List<Long> absent = SpareRules.votersToRestore(group);
     List<ReplicaReport> learners =
         group.current.stream()
             .filter(

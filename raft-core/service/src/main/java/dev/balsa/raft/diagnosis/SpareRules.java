@@ -46,7 +46,18 @@ record SpareRules(ServiceRules service, List<GroupView> groups) {
         || group.voters.contains(host)
         || group.voters.size() < PlacementRules.WANTED_VOTERS
         || awaitsPromotion(group, host)
-        || group.details(group.latest).absentVoters().contains(host);
+        || votersToRestore(group).contains(host);
+  }
+
+  /**
+   * The learners that lost their vote in a recovery. Its record outlasts their promotion, so it can
+   * name one that was swapped for a spare later. That one would only make the number even.
+   */
+  static List<Long> votersToRestore(GroupView group) {
+    List<Long> absent = new ArrayList<>(group.details(group.latest).absentVoters());
+    absent.removeIf(id -> group.voters.contains(id) || !group.members().contains(id));
+    int voters = group.voters.size();
+    return absent.size() == 1 && voters > 1 && voters % 2 == 1 ? List.of() : absent;
   }
 
   static boolean awaitsPromotion(GroupView group, long host) {
@@ -92,7 +103,7 @@ record SpareRules(ServiceRules service, List<GroupView> groups) {
     }
     GroupView group = groups.get(0);
     PlacementRules placement = new PlacementRules(service, group);
-    List<Long> absent = group.details(group.latest).absentVoters();
+    List<Long> absent = votersToRestore(group);
     return new ArrayList<>(
         group.hosts(
             each ->

@@ -86,6 +86,25 @@ class OneGroupAdviceTest {
   }
 
   @Test
+  void aVoterThatMissedARecoveryAndIsReplacedLaterReturnsAsASpare() {
+    startWithSpare(3);
+    recoverOnHostOne();
+    site.start(2, 3);
+    site.cluster.tick(100);
+    assertThat(site.only(ProblemKind.TOO_FEW_REPLICAS).steps()).hasSize(2);
+    site.change(MembershipChange.none().promote(2).promote(3));
+    site.kill(3);
+    site.cluster.tick(60);
+    assertThat(site.only(ProblemKind.HOST_DOWN).alternatives())
+        .map(Step::action)
+        .containsExactly(Action.START_EMPTY, Action.REMOVE);
+    site.start(3);
+    assertThat(site.problems()).isEmpty();
+    assertThat(site.cluster.leader().status().membership().voters().toArray())
+        .containsExactly(1, 2, 4);
+  }
+
+  @Test
   void aHostThatDiesDuringItsRepairIsLeftToTheOperator() {
     long dead = startWithSpare(3);
     site.empty(dead);
