@@ -40,35 +40,7 @@ public record ServerOptions(
   public static final ServerOptions DEFAULTS =
       new OptionFlags().check(List.of(), List.of(), warning -> {});
 
-  /** Without the replacement of silent voters. */
-  public ServerOptions(
-      Limits limits,
-      KeepAlive keepAlive,
-      HttpOptions http,
-      Set<FeatureGate> gates,
-      List<String> httpUrls,
-      List<String> morePeerUrls,
-      boolean forceNewCluster,
-      boolean autoRepair,
-      long scrubBytesPerSecond,
-      boolean requireAllFounders,
-      Duration maxLoopStall) {
-    this(
-        limits,
-        keepAlive,
-        http,
-        gates,
-        httpUrls,
-        morePeerUrls,
-        forceNewCluster,
-        autoRepair,
-        scrubBytesPerSecond,
-        requireAllFounders,
-        maxLoopStall,
-        Duration.ZERO);
-  }
-
-  /** With a liveness that no blocked loop fails. */
+  /** With a liveness that no blocked loop fails, and no replacement of silent voters. */
   public ServerOptions(
       Limits limits,
       KeepAlive keepAlive,
@@ -91,6 +63,7 @@ public record ServerOptions(
         autoRepair,
         scrubBytesPerSecond,
         requireAllFounders,
+        Duration.ZERO,
         Duration.ZERO);
   }
 
