@@ -24,9 +24,9 @@ final class PropertyNames {
 
   static void check(ConfigurableEnvironment environment) {
     for (String name : unknown("balsa.", environment.getSystemProperties().keySet())) {
-      // Maven passes -Dbalsa.version, the usual name for a dependency's version, on to tests.
+      // Maven passes these on to tests: a dependency's version, and the commit of Balsa's build.
       SettingException.require(
-          name.equals("balsa.version"), name, "is unknown; the properties are " + ALL);
+          name.matches("balsa\\.(version|commit)"), name, "is unknown; the properties are " + ALL);
     }
     // Not an error: Kubernetes sets variables such as BALSA_PORT for a service named balsa.
     List<String> variables = unknown("BALSA_", environment.getSystemEnvironment().keySet());
