@@ -267,6 +267,39 @@ final class SqlText {
     return name(objectAt(isAny(i, "INTO", "FROM") ? i + 1 : i));
   }
 
+  /** The text for a log: with {@code ?} for each string, blob and number, and without comments. */
+  String withoutLiterals() {
+    StringBuilder text = new StringBuilder();
+    for (int i = 0; i < size(); i++) {
+      boolean isJoined = i > 0 && start(i) == end(i - 1);
+      text.append(i == 0 || isJoined ? "" : " ");
+      if (!mayBeLiteral(i)) {
+        text.append(source, start(i), end(i));
+      } else if (!isJoined || text.charAt(text.length() - 1) != '?') {
+        text.append('?');
+      }
+    }
+    return text.toString();
+  }
+
+  private boolean mayBeLiteral(int i) {
+    return switch (tokens.get(i).kind) {
+      case STRING -> true;
+      case WORD -> isNumber(i) || (has(i, "X") && source.startsWith("'", end(i)));
+      case SYMBOL -> has(i, ".") && (isNumber(i - 1) || isNumber(i + 1));
+      // SQLite reads an unknown name in double quotes as a string, wherever a value may stand.
+      case QUOTED_NAME ->
+          source.charAt(start(i)) == '"'
+              && !has(i + 1, ".")
+              && !isAny(i - 1, ".", "AS", "INTO", "JOIN", "UPDATE")
+              && !(has(i - 1, "FROM") && !has(i - 2, "DISTINCT"));
+    };
+  }
+
+  private boolean isNumber(int i) {
+    return !word(i).isEmpty() && Character.isDigit(word(i).charAt(0));
+  }
+
   @Override
   public String toString() {
     return tokens.isEmpty() ? "" : source.substring(start(0), end(size() - 1));
