@@ -163,6 +163,17 @@ class SpareSwapTest {
   }
 
   @Test
+  void aLearnerThatIsOwedAVoteIsNoSpare() {
+    start(1, 0);
+    crashFor(3, LONG);
+    holdQuestionsToSpare();
+    cluster.join(4);
+    await(change(MembershipChange.none().addLearner(Member.of(4, "m4").withAutoPromote())));
+    cluster.tick(LONG);
+    assertThat(outlook()).endsWith("learner 4 is joining or being repaired");
+  }
+
+  @Test
   void aVoterThatAnswersDuringTheCheckKeepsItsVote() {
     start(1, 1);
     cluster.cutOff(3);

@@ -140,6 +140,23 @@ class OddReplicaTest {
   }
 
   @Test
+  void haltedLeaderReplacesNoVoter() {
+    NodeOptions options =
+        NodeOptions.builder().strict(true).replaceAfter(Duration.ofSeconds(3)).build();
+    group = new Group(null, id -> new Fragile.InMemory(id == 4), 4, options);
+    lead(2);
+    group.addLearner(4);
+    add(1);
+    var unused = group.clientOf(2).propose(-1L);
+    group.runUntil(() -> node(2).haltedEntry().isPresent());
+
+    group.crash(3);
+    group.run(Duration.ofSeconds(10));
+
+    assertThat(node(2).status().membership().voters().toArray()).containsExactly(1, 2, 3);
+  }
+
+  @Test
   void oddLeaderTransfersLeadershipAndPriorityDoesNotReturnIt() {
     start(true);
     group.await(node(1).changeMembership(MembershipChange.none().setPriority(1, 5)));
