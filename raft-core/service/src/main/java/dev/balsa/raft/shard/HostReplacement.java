@@ -44,6 +44,9 @@ final class HostReplacement implements Dispatcher.Follower {
   /** By shard: the targets of its cancelled moves. */
   private final Map<Long, List<Long>> failedTargets = new TreeMap<>();
 
+  /** By host: how long it had been silent when other silent hosts last held up its replacement. */
+  private final Map<Long, Long> heldUntilMillis = new TreeMap<>();
+
   /** The silent hosts whose replacement has been logged and counted. */
   private final Set<Long> begun = new TreeSet<>();
 
@@ -74,13 +77,15 @@ final class HostReplacement implements Dispatcher.Follower {
     moves.update(silence.update());
     List<Long> silent = silence.hosts();
     begun.retainAll(silent);
+    heldUntilMillis.keySet().retainAll(silent);
     failedTargets
         .keySet()
         .removeIf(id -> silent.stream().noneMatch(host -> catalog.shardsOf(host).contains(id)));
     if (silence.isConfirmed()) {
       catalog.moving.forEach(this::maybeCancel);
     }
-    if (!silence.isConfirmed() || silent.stream().noneMatch(host -> isDue(host) && isInUse(host))) {
+    boolean isDue = silent.stream().anyMatch(host -> millisUntilDue(host) <= 0 && isInUse(host));
+    if (!silence.isConfirmed() || !isDue) {
       advance();
     } else if (!isSurveying) {
       survey(silent);
@@ -125,11 +130,12 @@ final class HostReplacement implements Dispatcher.Follower {
     }
     List<Long> together = silence.hosts().stream().filter(id -> fellSilentWith(host, id)).toList();
     if (!together.isEmpty()) {
+      // The hosts of a zone return one by one, and the last must not be replaced at once.
+      heldUntilMillis.put(host, silence.millisOf(host));
       return "it is not replaced, because hosts %s fell silent at about the same time; start them, or drain and remove those that are gone"
           .formatted(together);
-    } else if (!isDue(host)) {
-      return "its replacement is due in %s s"
-          .formatted((limitMillis - silence.millisOf(host) + 999) / 1000);
+    } else if (millisUntilDue(host) > 0) {
+      return "its replacement is due in %s s".formatted((millisUntilDue(host) + 999) / 1000);
     } else if (catalog.draining.stream()
         .anyMatch(id -> moves.activeFrom(id) > 0 || steps.nextMove(id) != null)) {
       return "its replacement waits for the drain of hosts " + catalog.draining;
@@ -149,8 +155,8 @@ final class HostReplacement implements Dispatcher.Follower {
         : obstaclesOf(host);
   }
 
-  private boolean isDue(long host) {
-    return silence.millisOf(host) >= limitMillis;
+  private long millisUntilDue(long host) {
+    return limitMillis + heldUntilMillis.getOrDefault(host, 0L) - silence.millisOf(host);
   }
 
   private boolean isInUse(long host) {
@@ -159,7 +165,7 @@ final class HostReplacement implements Dispatcher.Follower {
 
   /**
    * Several hosts at once suggest a partition or a lost zone, where copying would add to the harm.
-   * A host that was dead before this term, and for which nothing can be done, blocks no other.
+   * A host that may have died long ago, and for which nothing can be done, blocks no other.
    */
   private boolean fellSilentWith(long host, long other) {
     return other != host
@@ -180,13 +186,10 @@ final class HostReplacement implements Dispatcher.Follower {
     }
     List<String> parts = new ArrayList<>();
     byCause.forEach(
-        (cause, ids) ->
-            parts.add(
-                "shards %s%s %s"
-                    .formatted(
-                        ids.stream().limit(MAX_SHARDS_NAMED).toList(),
-                        ids.size() > MAX_SHARDS_NAMED ? " and others" : "",
-                        cause)));
+        (cause, ids) -> {
+          List<Long> named = ids.stream().limit(MAX_SHARDS_NAMED).toList();
+          parts.add("shards " + named + (named.equals(ids) ? " " : " and others ") + cause);
+        });
     if (cluster.members().isVoter(host)) {
       parts.add("no host can take its vote in the catalog (add one)");
     }
@@ -232,13 +235,11 @@ final class HostReplacement implements Dispatcher.Follower {
    */
   private Optional<Long> best(Stream<Long> hosts, List<Long> voters, long from, List<Long> failed) {
     Zones zones = Zones.of(cluster.members());
+    int critical = zones.critical(voters).size();
     return hosts
         .filter(to -> healthy.contains(to) && cluster.followsCatalog(to))
         .filter(to -> !zones.isSafe(voters) || zones.isSafe(Zones.moved(voters, from, to)))
-        .filter(
-            to ->
-                zones.critical(Zones.moved(voters, from, to)).size()
-                    <= zones.critical(voters).size())
+        .filter(to -> zones.critical(Zones.moved(voters, from, to)).size() <= critical)
         .min(
             Comparator.<Long>comparingInt(to -> Collections.frequency(failed, to))
                 .thenComparing(steps.bestTargetFirst(zones, voters, from)));
@@ -309,11 +310,8 @@ final class HostReplacement implements Dispatcher.Follower {
   private void onStep(long host, String step) {
     if (begun.add(host)) {
       HealthAccess.countReplacement(cluster.node());
-      LOG.warn(
-          "host {}: replaces host {}, silent for {} ms",
-          cluster.self(),
-          host,
-          silence.millisOf(host));
+      long millis = silence.millisOf(host);
+      LOG.warn("host {}: replaces host {}, silent for {} ms", cluster.self(), host, millis);
     }
     LOG.info("replacing host {}: {}", host, step);
   }

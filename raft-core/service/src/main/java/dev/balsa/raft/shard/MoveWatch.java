@@ -5,7 +5,6 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
@@ -92,10 +91,8 @@ final class MoveWatch {
     return catalog.moving.stream()
         .filter(id -> catalog.known(id).move().from() == host)
         .filter(id -> cluster.hasQuorum(id, catalog.known(id).replicas()))
-        .filter(
-            id ->
-                Optional.ofNullable(watches.get(id)).map(Watch::idleMillis).orElse(0L)
-                    < limitMillis)
+        .map(watches::get)
+        .filter(watch -> watch == null || watch.idleMillis() < limitMillis)
         .count();
   }
 

@@ -22,7 +22,7 @@ final class Silence {
 
   private final Cluster cluster;
   private final Map<Long, Long> millis = new TreeMap<>();
-  private final Set<Long> heardInTerm = new TreeSet<>();
+  private final Set<Long> heard = new TreeSet<>();
   private long polledAt;
   private long term;
   private long ledMillis;
@@ -47,13 +47,14 @@ final class Silence {
     for (long host : hosts) {
       if (term == 0 ? cluster.host().isReachable(host) : cluster.followsCatalog(host)) {
         millis.remove(host);
-        heardInTerm.add(host);
+        heard.add(host);
       } else {
         millis.compute(host, (key, before) -> before == null ? 0 : before + elapsed);
       }
     }
-    if (!isConfirmed()) {
-      heardInTerm.clear();
+    // A silence that only a new leader's first messages reveal may be much older than it seems.
+    if (term != 0 && !isConfirmed()) {
+      heard.removeIf(host -> millisOf(host) <= ledMillis);
     }
     return elapsed;
   }
@@ -75,8 +76,8 @@ final class Silence {
     return millis.getOrDefault(host, 0L);
   }
 
-  /** Whether this leader saw the silence begin. Any other may be much older than it seems. */
+  /** Whether this host saw the silence begin, as the leader or as a follower. */
   boolean hasKnownStart(long host) {
-    return heardInTerm.contains(host);
+    return heard.contains(host);
   }
 }

@@ -4,10 +4,16 @@ package dev.balsa.raft.shard;
 import static dev.balsa.raft.shard.Hosts.SHARD;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.backup.Backup;
+import dev.balsa.raft.backup.BackupWriter;
+import dev.balsa.raft.backup.GroupImage;
+import dev.balsa.raft.backup.RestoreOptions;
 import dev.balsa.raft.diagnosis.Diagnosis;
 import dev.balsa.raft.node.TestCluster;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import dev.balsa.raft.spi.CheckControl.Findings;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -16,6 +22,7 @@ import java.util.Queue;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -143,15 +150,59 @@ class HostReplacementTest {
     assertOn(2L, 3L, 4L);
   }
 
-  @Test
-  void hostsThatFallSilentTogetherAreNotReplaced() {
+  @ParameterizedTest
+  @ValueSource(longs = {3, 1})
+  void hostsThatFallSilentTogetherAreNotReplaced(long followerOrLeader) {
     begin("------");
     hosts.crash(6);
-    kill(3);
+    // Unlike a socket, this transport notices a crash only when it sends.
+    for (long follower : List.of(2L, 3L)) {
+      var unused = hosts.running.get(follower).unhealthyReplicas(Shards.CATALOG_GROUP, Set.of(6L));
+    }
+    kill(followerOrLeader);
     assertOn(1L, 2L, 3L);
     assertThat(notices()).contains("hosts [6] fell silent at about the same time");
-    hosts.startAll();
+    hosts.start(6);
+    hosts.run(LIMIT / 2);
     assertOn(1L, 2L, 3L);
+    hosts.run(LIMIT);
+    assertThat(shard().replicas()).hasSize(3).doesNotContain(followerOrLeader);
+  }
+
+  @Test
+  void aHostThatDiedBeforeARollingRestartBlocksNoOther() {
+    begin("-----");
+    kill(5);
+    for (long id = 1; id <= 4; id++) {
+      hosts.restart(id);
+      hosts.run(1_000);
+    }
+    kill(3);
+    assertOn(1L, 2L, 4L);
+  }
+
+  @Test
+  void aRestoreInProgressIsLeftToTheOperator(@TempDir Path root) throws IOException {
+    begin("----");
+    Path file = root.resolve("backup.tar");
+    try (BackupWriter writer = BackupWriter.to(file)) {
+      for (long group : List.of(Shards.CATALOG_GROUP, SHARD)) {
+        try (GroupImage image = hosts.await(hosts.on(1).capture(group))) {
+          writer.add(image);
+        }
+      }
+      writer.finish();
+    }
+    Backup backup = Backup.open(file);
+    RestoreOptions replacing = RestoreOptions.DEFAULTS.replacing();
+    var unused = hosts.on(1).restore(SHARD, backup, Set.of(), replacing);
+    hosts.runUntil(() -> cluster().catalog().restorerOf(SHARD) != 0);
+    kill(3);
+    assertThat(notices()).contains("shards [7] have no quorum, or another operation");
+    hosts.await(hosts.on(1).restore(SHARD, backup, Set.of(3L), replacing));
+    hosts.run(LIMIT);
+    assertThat(shard().replicas()).doesNotContain(3L);
+    assertThat(hosts.propose(1, new Leases.Add(1))).isEqualTo(6);
   }
 
   @ParameterizedTest
