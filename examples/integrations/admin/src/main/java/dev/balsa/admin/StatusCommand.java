@@ -9,6 +9,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import picocli.CommandLine.Command;
 
@@ -108,8 +109,18 @@ final class StatusCommand extends ReplicaCommands.Subcommand {
       line("%s (%s): %s".formatted(problem.name(), severity(problem), problem.summary()));
       line("  At risk: " + problem.risk());
       steps("Next:", problem.steps());
+      problem.hosts().forEach(host -> maybeAdviseBulkDiscard(problem, host));
       boolean isChoice = problem.next().action() == Step.Action.CHOOSE_HISTORY;
       steps(isChoice ? "Then choose:" : "Only if that is impossible:", problem.alternatives());
+    }
+  }
+
+  /** It does not replace the steps, because the reports omit why each replica is kept. */
+  private void maybeAdviseBulkDiscard(Problem problem, long host) {
+    Stream<Step> own = problem.steps().stream().filter(step -> step.hosts().contains(host));
+    if (own.filter(step -> step.action() == Step.Action.DISCARD).count() > 1) {
+      line("    # or list all that are kept only because a log is compacted, and confirm once");
+      line("    balsa-admin discard --host " + host + " " + tool.endpoints.options());
     }
   }
 

@@ -409,15 +409,17 @@ class AdminToolTest {
       awaitServed(() -> cluster.host(1).shards.resize(shard, Set.of(1L, 2L)));
       for (int host : List.of(1, 2)) {
         var replica = cluster.host(host).shards.replica(shard).get().node();
-        replica.readIndex().get();
+        // For a while, a leader keeps entries for a removed peer, and would let it catch up.
+        await(() -> replica.status().progress().stream().noneMatch(peer -> peer.id() == 3));
+        awaitServed(() -> cluster.host(host).shards.client(shard).propose(1L));
         replica.takeSnapshot().get();
       }
     }
     cluster.restart(3);
-    await(
-        () ->
-            column("unexpected", "reason").stream().filter(why -> why.contains("compacted")).count()
-                == 2);
+    // The tool matches this text, which earlier releases report too, so it must never change.
+    String compacted = "the entries that could show it to be obsolete are compacted";
+    await(() -> column("unexpected", "reason").equals(List.of(compacted, compacted)));
+    awaitAsserted(() -> assertThat(run(6, "status")).contains("balsa-admin discard --host 3 "));
     fails(1, "discard --host 2 --yes", "host 2 has no unexpected replica");
     fails(1, "discard --host 3", "not confirmed");
     assertThat(column("discard --host 3 --dry-run", "shard")).containsExactly("7", "8");
