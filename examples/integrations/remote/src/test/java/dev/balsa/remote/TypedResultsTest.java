@@ -153,6 +153,7 @@ class TypedResultsTest extends RemoteFixture {
           List.of(
               client.query(query), client.queryAtLeast(0, 0, query), client.watch(query).next())) {
         assertThat(failureOf(call, "QUERY_FAILED").code()).isEqualTo(code);
+        assertThat(failureOf(call, "QUERY_FAILED")).hasMessage("QUERY_FAILED: %s: as asked", code);
       }
     }
   }

@@ -34,13 +34,16 @@ final class RequestRefusedException extends RaftException {
 
   /** For what a query has thrown, after a hint that may be empty. A rejection keeps its code. */
   static RequestRefusedException ofQuery(String hint, Throwable thrown) {
-    String code =
-        RaftException.from(thrown) instanceof RejectedException rejection ? rejection.code() : "";
+    if (RaftException.from(thrown) instanceof RejectedException rejection) {
+      // Its message begins with its own reason, which would contradict QUERY_FAILED.
+      String text = String.valueOf(rejection.getMessage()).replaceFirst("^[A-Z_]+: ", "");
+      return new RequestRefusedException("QUERY_FAILED", hint + text, rejection.code());
+    }
     String detail =
         thrown instanceof QueryStoppedException
             ? String.valueOf(thrown.getMessage())
             : thrown.toString();
-    return new RequestRefusedException("QUERY_FAILED", hint + detail, code);
+    return new RequestRefusedException("QUERY_FAILED", hint + detail);
   }
 
   @Override
