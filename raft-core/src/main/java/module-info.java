@@ -40,6 +40,7 @@ module dev.balsa.raft {
       dev.balsa.remote,
       dev.balsa.server;
   exports dev.balsa.raft.service.shape to
+      dev.balsa.jdbc,
       dev.balsa.raft.simulator,
       dev.balsa.remote,
       dev.balsa.server;

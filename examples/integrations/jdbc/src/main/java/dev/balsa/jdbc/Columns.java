@@ -121,7 +121,7 @@ record Columns(ResultSet row, ZoneId zone) {
     return stored instanceof Number || (stored instanceof String text && text.matches("-?\\d+"));
   }
 
-  private static Instant instant(long millis) {
+  static Instant instant(long millis) {
     if (millis == Long.MAX_VALUE || millis == Long.MIN_VALUE) {
       return millis > 0 ? Instant.MAX : Instant.MIN;
     }
@@ -129,7 +129,7 @@ record Columns(ResultSet row, ZoneId zone) {
   }
 
   /** A double gives the fewest digits that identify it. Double.toString varies with the JDK. */
-  private static BigDecimal decimal(Object stored) {
+  static BigDecimal decimal(Object stored) {
     if (!(stored instanceof Double real)) {
       return stored instanceof BigDecimal exact ? exact : new BigDecimal(stored.toString());
     }
@@ -171,7 +171,7 @@ record Columns(ResultSet row, ZoneId zone) {
     return type == LocalDateTime.class ? time.toLocalDateTime() : time;
   }
 
-  private static OffsetDateTime parse(String text, ZoneId zone) {
+  static OffsetDateTime parse(String text, ZoneId zone) {
     TemporalAccessor parsed = TEXT.parse(text);
     LocalDate date = parsed.query(TemporalQueries.localDate());
     LocalTime time = parsed.query(TemporalQueries.localTime());

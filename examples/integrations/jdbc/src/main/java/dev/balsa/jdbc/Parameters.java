@@ -181,7 +181,7 @@ final class Parameters {
             .formatted(DOUBLE_DIGITS, exact.precision(), exact.scale()));
   }
 
-  private static BigDecimal decimal(Number number) {
+  static BigDecimal decimal(Number number) {
     BigDecimal value =
         number instanceof BigInteger integer ? new BigDecimal(integer) : (BigDecimal) number;
     // The bits come first, because counting the digits of a huge number takes long.

@@ -19,4 +19,19 @@ public interface RowMapper<T> {
    * onTime} and {@code nextDeadline} only from feature level 4.
    */
   T map(ResultSet row) throws SQLException;
+
+  /**
+   * Maps columns to the record's components by name, ignoring case, underscores and other columns.
+   * A component has a type that a parameter can have, and is an {@code Optional} if its column can
+   * be NULL. One with {@link dev.balsa.raft.service.Since} gets its default if its column is
+   * missing. Any other mismatch, or a value that does not fit exactly, fails the query with an
+   * {@link IllegalStateException}. The mapper is cached, and safe for any thread.
+   *
+   * @throws IllegalArgumentException if the record's module does not let {@code dev.balsa.jdbc}
+   *     call its constructor
+   */
+  @SuppressWarnings("unchecked") // each mapper is stored under its own type
+  static <R extends Record> RowMapper<R> of(Class<R> type) {
+    return (RowMapper<R>) RecordMapper.BY_TYPE.get(type);
+  }
 }

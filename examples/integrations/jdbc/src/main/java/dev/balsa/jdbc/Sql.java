@@ -94,10 +94,14 @@ final class Sql implements AutoCloseable {
     return statement -> {
       try (ResultSet row = statement.executeQuery()) {
         ResultSet shown = view.apply(row);
+        RowMapper<T> matched =
+            mapper instanceof RecordMapper<T> byName
+                ? byName.forColumns(row.getMetaData())
+                : mapper;
         RowList.CurrentRow<T> mapped =
             () ->
                 Objects.requireNonNull(
-                    mapper.map(shown),
+                    matched.map(shown),
                     "a row mapper returned null; filter with IS NOT NULL, or return an Optional");
         return Collections.unmodifiableList(RowList.read(row, limit, guard, mapped));
       }

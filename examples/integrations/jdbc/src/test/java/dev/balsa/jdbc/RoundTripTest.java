@@ -3,6 +3,7 @@ package dev.balsa.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.service.Since;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -67,6 +68,28 @@ class RoundTripTest {
     }
   }
 
+  /** Each component is named after its type, and is empty unless the query has such a column. */
+  private record AnyType(
+      @Since(2) Optional<String> aString,
+      @Since(2) Optional<Character> aCharacter,
+      @Since(2) Optional<DayOfWeek> aDayOfWeek,
+      @Since(2) Optional<UUID> aUUID,
+      @Since(2) Optional<byte[]> aBytes,
+      @Since(2) Optional<Boolean> aBoolean,
+      @Since(2) Optional<Byte> aByte,
+      @Since(2) Optional<Short> aShort,
+      @Since(2) Optional<Integer> aInteger,
+      @Since(2) Optional<Long> aLong,
+      @Since(2) Optional<BigInteger> aBigInteger,
+      @Since(2) Optional<Double> aDouble,
+      @Since(2) Optional<Float> aFloat,
+      @Since(2) Optional<BigDecimal> aBigDecimal,
+      @Since(2) Optional<LocalDate> aLocalDate,
+      @Since(2) Optional<LocalTime> aLocalTime,
+      @Since(2) Optional<LocalDateTime> aLocalDateTime,
+      @Since(2) Optional<Instant> aInstant,
+      @Since(2) Optional<Duration> aDuration) {}
+
   @BeforeContainer
   static void openReplicas() throws IOException {
     root = Files.createTempDirectory("round-trip");
@@ -126,6 +149,17 @@ class RoundTripTest {
     if (replica.featureLevel() == 4) {
       assertThat(replica.run(verify)).isEqualTo("equal");
     }
+
+    String name = "a" + sample.expected.getClass().getSimpleName().replace("byte[]", "Bytes");
+    Replica.Body asRecord =
+        db -> {
+          String named = "SELECT %s AS %s FROM v".formatted(sample.column, name);
+          AnyType record = db.map(named, RowMapper.of(AnyType.class)).get(0);
+          var value = (Optional<?>) AnyType.class.getDeclaredMethod(name).invoke(record);
+          return compare(value.orElseThrow(), sample.expected);
+        };
+    assertThat(replica.read(asRecord)).isEqualTo(0);
+    assertThat(replica.run(asRecord)).isEqualTo("0"); // at any feature level
 
     replica.write(update, Optional.empty());
     RowMapper<Boolean> isNull =
