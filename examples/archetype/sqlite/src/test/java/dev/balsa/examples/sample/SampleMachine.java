@@ -24,6 +24,7 @@ import dev.balsa.examples.sample.SampleApi.StockPage;
 import dev.balsa.examples.sample.SampleApi.Totals;
 import dev.balsa.jdbc.JdbcMachine;
 import dev.balsa.jdbc.MigrationFiles;
+import dev.balsa.jdbc.RowMapper;
 import dev.balsa.jdbc.SqlDatabase;
 import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.service.RejectedException;
@@ -31,8 +32,6 @@ import dev.balsa.raft.service.Timed;
 import dev.balsa.raft.service.Versioned;
 import dev.balsa.raft.spi.Report;
 import dev.balsa.remote.QueryHandler;
-import java.sql.ResultSet;
-import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -64,7 +63,8 @@ public final class SampleMachine extends JdbcMachine<Command, Result> implements
   /** Commands wait while rows are deleted, and the WAL needs space for all pages that change. */
   static final int DELETE_BATCH = 100;
 
-  private static final String SELECT_STOCK = "SELECT item, on_hand, reserved FROM stock ";
+  /** With *, a column that a later version adds fills the component of that name in Stock. */
+  private static final String SELECT_STOCK = "SELECT * FROM stock ";
 
   public SampleMachine() {
     super(SqlDatabase.sqlite(), PROTOCOL.commands(), PROTOCOL.results(), SQL_FILES.schema());
@@ -132,12 +132,13 @@ public final class SampleMachine extends JdbcMachine<Command, Result> implements
 
   /** Its lambda runs on another thread, so it uses only the reader. */
   Report<Totals> totals(GetTotals query) {
-    String sums = "SELECT COUNT(*), SUM(on_hand), SUM(reserved) FROM stock";
-    return sqlReport(reader -> reader.queryFirst(sums, SampleMachine::toTotals).orElseThrow());
-  }
-
-  private static Totals toTotals(ResultSet row) throws SQLException {
-    return new Totals(row.getLong(1), row.getLong(2), row.getLong(3));
+    String sums =
+        """
+        SELECT COUNT(*) AS items, COALESCE(SUM(on_hand), 0) AS on_hand,
+          COALESCE(SUM(reserved), 0) AS reserved
+        FROM stock
+        """;
+    return sqlReport(reader -> reader.queryFirst(sums, RowMapper.of(Totals.class)).orElseThrow());
   }
 
   /** The simulation's invariant. It reads every row, so no command or query calls it. */
@@ -211,27 +212,23 @@ public final class SampleMachine extends JdbcMachine<Command, Result> implements
   }
 
   private Stock stock(String item) {
-    return queryFirst(SELECT_STOCK + "WHERE item = ?", SampleMachine::toStock, item)
+    return queryFirst(SELECT_STOCK + "WHERE item = ?", RowMapper.of(Stock.class), item)
         .orElse(new Stock(item, 0, 0));
   }
 
   /** Commands wait while a query runs, so no query reads an unbounded list. */
   private StockPage stockPage(String afterItem) {
     String select = SELECT_STOCK + "WHERE item > ? ORDER BY item LIMIT ?";
-    return new StockPage(query(select, SampleMachine::toStock, afterItem, PAGE_SIZE));
+    return new StockPage(query(select, RowMapper.of(Stock.class), afterItem, PAGE_SIZE));
   }
 
   private Reservation reservation(long id) {
     return queryFirst(
-            "SELECT item, quantity FROM reservations WHERE id = ?",
-            row -> new Reservation(id, row.getString("item"), row.getLong("quantity")),
+            "SELECT id AS reservation_id, item, quantity FROM reservations WHERE id = ?",
+            RowMapper.of(Reservation.class),
             id)
         .orElseThrow(
             () -> RejectedException.of("unknown-reservation", "no open reservation has id " + id));
-  }
-
-  private static Stock toStock(ResultSet row) throws SQLException {
-    return new Stock(row.getString("item"), row.getLong("on_hand"), row.getLong("reserved"));
   }
 
   /** The message leaves out the name, which can be megabytes long. */
