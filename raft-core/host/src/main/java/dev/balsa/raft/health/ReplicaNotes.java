@@ -30,4 +30,26 @@ public record ReplicaNotes(
     Map<String, String> warnings,
     List<Long> outrunMembers,
     String replacement,
-    Supplier<DiskUse> disk) {}
+    Supplier<DiskUse> disk) {
+
+  /** The form of earlier releases, without warnings or a replacement. */
+  public ReplicaNotes(
+      boolean hasGivenUpRestore,
+      long timeLeadSeconds,
+      @Nullable UnencodableState unencodable,
+      @Nullable StorageFault fault,
+      boolean hasForeignReader,
+      List<Long> outrunMembers,
+      Supplier<DiskUse> disk) {
+    this(
+        hasGivenUpRestore,
+        timeLeadSeconds,
+        unencodable,
+        fault,
+        hasForeignReader,
+        Map.of(),
+        outrunMembers,
+        "",
+        disk);
+  }
+}

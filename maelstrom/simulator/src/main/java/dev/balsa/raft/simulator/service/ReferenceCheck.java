@@ -33,6 +33,9 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
   static final String NOT_DETERMINISTIC =
       "apply must depend on the state and the command alone: look for a local clock, random numbers, static fields and the order of a hash table";
 
+  public static final String ASK_VERSION =
+      "until the version is raised, the new code must behave as the old; ask version() first";
+
   public static final String IMPORT_ADVICE =
       "the import must store all of the old state as apply would, and both machines must change their state alike";
 

@@ -18,7 +18,7 @@ public final class VersionAdvice {
   public static String ofDifference(TypedMachine<?, ?> machine) {
     String copy = runningCopy(machine);
     return copy == null
-        ? "until the version is raised, the new code must behave as the old; ask version() first"
+        ? ReferenceCheck.ASK_VERSION
         : "until the version is raised, the copy %s runs, and must behave as the old release; look for an edit in it, or in a helper outside its package"
             .formatted(copy);
   }

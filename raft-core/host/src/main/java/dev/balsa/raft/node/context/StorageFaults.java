@@ -30,19 +30,26 @@ public final class StorageFaults {
   private final Map<StorageFault.Step, StorageFault> faults =
       new EnumMap<>(StorageFault.Step.class);
 
+  /** Whether an I/O error among the causes reports a full disk. */
+  public static boolean isDiskFull(@Nullable Throwable failure) {
+    return messagesOf(failure).anyMatch(text -> NO_SPACE.matcher(text).find());
+  }
+
   /**
    * Whether an I/O error among the causes reports a full disk, or the directory's disk is full. The
    * message can be in an unknown language, or name only the step that has failed.
    */
   public static boolean isDiskFull(Throwable failure, Path directory) {
+    return isDiskFull(failure)
+        || (messagesOf(failure).findAny().isPresent()
+            && DatabaseDisk.freeBytes(directory) < MIN_FREE_BYTES);
+  }
+
+  private static Stream<String> messagesOf(@Nullable Throwable failure) {
     return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
         .limit(MAX_DEPTH)
         .filter(IOException.class::isInstance)
-        .map(cause -> DataFiles.inEnglish(String.valueOf(cause.getMessage())))
-        .anyMatch(
-            text ->
-                NO_SPACE.matcher(text).find()
-                    || DatabaseDisk.freeBytes(directory) < MIN_FREE_BYTES);
+        .map(cause -> DataFiles.inEnglish(String.valueOf(cause.getMessage())));
   }
 
   public synchronized void set(StorageFault.Step step, boolean isDiskFull, String detail) {

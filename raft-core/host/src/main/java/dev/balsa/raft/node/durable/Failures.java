@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.durable;
 
+import dev.balsa.raft.node.context.StorageFaults;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.DataFiles;
@@ -40,6 +41,11 @@ public final class Failures {
   /** Whether the cause can pass. */
   public static boolean isTransient(@Nullable Throwable failure) {
     return find(failure, TransientStorageException.class) != null;
+  }
+
+  /** Whether a failure is transient, or reports a full disk. Earlier releases had this public. */
+  public static boolean isWorthRetrying(@Nullable Throwable failure) {
+    return isTransient(failure) || StorageFaults.isDiskFull(failure);
   }
 
   /** Logs what closing throws. */
