@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.raft.health.StatementTimes;
 import dev.balsa.raft.query.QueryGuard;
 import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.MachineContext;
@@ -76,6 +77,8 @@ final class ReportConnection implements SqlReader.Source {
     }
     Sql.Execution<List<T>> rows =
         Sql.rows(limit, mapper, row -> GuardedRow.of(row, true, true), guard);
+    StatementTimes times = StatementTimes.current();
+    long mark = times == null ? 0 : times.mark();
     try {
       return prepare().run(guard, /* isWrite= */ false, () -> sql.run(text, values, rows));
     } catch (SQLException e) {
@@ -86,6 +89,10 @@ final class ReportConnection implements SqlReader.Source {
         maybeReport(fault);
       }
       throw new IllegalStateException("cannot run " + text + ": " + e.getMessage(), e);
+    } finally {
+      if (times != null) {
+        times.add(new SqlExplainer(database, sql, null), text, values, mark);
+      }
     }
   }
 

@@ -155,6 +155,7 @@ public final class CommandBatch<R> implements StateMachine.Batch<R> {
       ApplyActivity activity,
       CommandTimes times) {
     this.times = times;
+    times.beforeBatch();
     this.activity = activity;
     this.mayEndEarly = mayEndEarly;
     this.startNanos = startNanos;
@@ -168,7 +169,7 @@ public final class CommandBatch<R> implements StateMachine.Batch<R> {
       slowestNanos = now - lastResultNanos;
       slowest = position;
     }
-    times.onResult(now - lastResultNanos);
+    times.onResult(now - lastResultNanos, slowest == position);
     if (isAwaited(position)) {
       Proposal<R> command = awaited[offset(position)];
       command.ticket().runNanos = now - lastResultNanos;

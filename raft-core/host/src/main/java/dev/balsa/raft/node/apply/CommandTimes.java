@@ -3,6 +3,7 @@ package dev.balsa.raft.node.apply;
 
 import dev.balsa.raft.health.CallTrace;
 import dev.balsa.raft.health.Calls;
+import dev.balsa.raft.health.StatementTimes;
 import dev.balsa.raft.load.Origin;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.HostContext;
@@ -12,6 +13,7 @@ import dev.balsa.raft.node.metrics.SlowLog;
 import dev.balsa.raft.node.request.Proposal;
 import dev.balsa.raft.spi.EntrySkipper;
 import dev.balsa.raft.spi.MachineControl;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +29,7 @@ final class CommandTimes {
   private final Meters meters;
   private final SlowLog slowLog;
   private final CallerLoad callers;
+  private final LongSupplier clock;
   private final long group;
   private final @Nullable MachineControl control;
 
@@ -39,17 +42,33 @@ final class CommandTimes {
   private int typeRuns;
   private long typeNanos;
 
+  /** The statements of the batch's slowest command, if that is slow. */
+  private @Nullable StatementTimes slowStatements;
+
   CommandTimes(HostContext context, long group, @Nullable MachineControl control) {
     this.meters = context.metrics;
     this.slowLog = context.calls.slowLog;
     this.callers = context.calls.callers;
+    this.clock = context.clock::nanoTime;
     this.group = group;
     this.control = control;
     this.isMetered = group != GroupHealth.CATALOG_GROUP;
   }
 
+  /** A typed machine is about to apply a batch. */
+  void beforeBatch() {
+    StatementTimes.begin(clock);
+  }
+
   /** A typed machine has given the result of an entry after this time. */
-  void onResult(long nanos) {
+  void onResult(long nanos, boolean isSlowest) {
+    StatementTimes statements = StatementTimes.current();
+    if (isSlowest && slowLog.isSlow(nanos)) {
+      slowStatements = StatementTimes.end();
+      StatementTimes.begin(clock);
+    } else if (statements != null) {
+      statements.clear();
+    }
     Class<?> applied = control == null ? null : control.takeAppliedType();
     if (applied == null || !isMetered) {
       return;
@@ -72,17 +91,29 @@ final class CommandTimes {
 
   /** The machine, which is {@code typed} or else on bytes, has applied a batch. */
   void onApplied(CommandBatch<?> batch, @Nullable EntrySkipper typed, long startNanos, long nanos) {
+    StatementTimes afterLast = StatementTimes.end();
     flushType();
     if (isMetered) {
       recordProposals(batch, nanos, startNanos + nanos);
     }
     if (typed != null && slowLog.isSlow(batch.slowestNanos)) {
       slowLog.maybeLog(
-          group, Calls.Kind.COMMAND, 1, batch.slowestNanos, () -> slowestOf(batch, typed));
+          group,
+          Calls.Kind.COMMAND,
+          1,
+          batch.slowestNanos,
+          slowStatements,
+          () -> slowestOf(batch, typed));
     } else if (typed == null && slowLog.isSlow(nanos / batch.size())) {
       // It may apply a batch in one step, so only the mean is known.
       String what = batch.size() + " command(s) from index " + batch.index(0);
-      slowLog.maybeLog(group, Calls.Kind.COMMAND, batch.size(), nanos, () -> what);
+      slowLog.maybeLog(group, Calls.Kind.COMMAND, batch.size(), nanos, null, () -> what);
+    }
+    slowStatements = null;
+    // After the last result, nextDeadline is the only code of the application that runs.
+    if (typed != null && afterLast != null && slowLog.isSlow(afterLast.nanos())) {
+      String what = "nextDeadline after index " + batch.lastIndex();
+      slowLog.maybeLog(group, Calls.Kind.COMMAND, 1, afterLast.nanos(), afterLast, () -> what);
     }
   }
 

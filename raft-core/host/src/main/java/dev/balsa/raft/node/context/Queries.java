@@ -2,6 +2,7 @@
 package dev.balsa.raft.node.context;
 
 import dev.balsa.raft.health.Calls;
+import dev.balsa.raft.health.StatementTimes;
 import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.metrics.CallMeters;
@@ -31,6 +32,7 @@ public final class Queries {
   /** Runs a query on this thread. Balsa's own have no limits. */
   public <T extends @Nullable Object> T run(
       long group, Supplier<T> query, BooleanSupplier hasEnded) {
+    StatementTimes.begin(limits.nanoTime()); // CallMeters.onQueryRan ends it
     Class<?> type = CallMeters.typeOf(query);
     return type == null || group == catalogGroup
         ? query.get()

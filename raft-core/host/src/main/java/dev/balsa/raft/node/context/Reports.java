@@ -2,6 +2,7 @@
 package dev.balsa.raft.node.context;
 
 import dev.balsa.raft.health.Calls;
+import dev.balsa.raft.health.StatementTimes;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.NodeOptions;
@@ -229,15 +230,20 @@ public final class Reports {
     /** Releases its place before the caller, who may send the next report at once, is notified. */
     private T answerAndRelease() {
       long start = clock.nanoTime();
+      StatementTimes.begin(limits.nanoTime());
       try {
         if (guard.mustStop()) {
           guard.requireNotStopped();
         }
         return guard.run(report.answer());
       } finally {
-        places.release();
-        release();
-        calls.onReportRan(call.group, call.queryType(), clock.nanoTime() - start);
+        try {
+          // First, because the plan of a slow statement needs the report's connection.
+          calls.onReportRan(call.group, call.queryType(), clock.nanoTime() - start);
+        } finally {
+          places.release();
+          release();
+        }
       }
     }
   }

@@ -4,6 +4,7 @@ package dev.balsa.raft.node.metrics;
 import dev.balsa.raft.health.CallOutcome;
 import dev.balsa.raft.health.CallTrace;
 import dev.balsa.raft.health.Calls;
+import dev.balsa.raft.health.StatementTimes;
 import dev.balsa.raft.health.Streak;
 import dev.balsa.raft.health.TypeNames;
 import dev.balsa.raft.load.Source;
@@ -196,6 +197,7 @@ public final class CallMeters implements Calls {
 
   /** Counts a query's time in the state machine, whatever its outcome. */
   public void onQueryRan(long group, Supplier<?> query, long nanos) {
+    StatementTimes statements = StatementTimes.end();
     Class<?> type = typeOf(query);
     if (type == null || group == catalogGroup) {
       return;
@@ -209,7 +211,7 @@ public final class CallMeters implements Calls {
     }
     if (slowLog.isSlow(nanos)) {
       String name = type.isHidden() ? TypeNames.of(type) : type.getTypeName();
-      slowLog.maybeLog(group, Kind.QUERY, 1, nanos, () -> name);
+      slowLog.maybeLog(group, Kind.QUERY, 1, nanos, statements, () -> name);
     }
   }
 
@@ -266,9 +268,10 @@ public final class CallMeters implements Calls {
 
   /** A report has run on a thread of its own, so it is no load of the state machine. */
   public void onReportRan(long group, Class<?> type, long nanos) {
+    StatementTimes statements = StatementTimes.end();
     meters.reportNanos.record(nanos);
     if (slowLog.isSlow(nanos)) {
-      slowLog.maybeLogReport(group, TypeNames.of(type), nanos);
+      slowLog.maybeLogReport(group, TypeNames.of(type), nanos, statements);
     }
   }
 }

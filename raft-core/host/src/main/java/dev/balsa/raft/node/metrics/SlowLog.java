@@ -2,6 +2,7 @@
 package dev.balsa.raft.node.metrics;
 
 import dev.balsa.raft.health.Calls.Kind;
+import dev.balsa.raft.health.StatementTimes;
 import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.sched.HostLogger;
 import java.time.Duration;
@@ -50,9 +51,15 @@ public final class SlowLog {
    * Logs {@code count} commands or queries that were {@linkplain #isSlow slow} on average.
    *
    * @param what is asked only if a line is due; gives null for one of Balsa's own entries
+   * @param statements null if they have run none
    */
   public synchronized void maybeLog(
-      long group, Kind kind, int count, long nanos, Supplier<@Nullable String> what) {
+      long group,
+      Kind kind,
+      int count,
+      long nanos,
+      @Nullable StatementTimes statements,
+      Supplier<@Nullable String> what) {
     boolean isCommand = kind == Kind.COMMAND;
     boolean isWarning = nanos / count >= WARNING_NANOS;
     long[] next = nextLineNanos[isCommand ? 0 : 1];
@@ -64,7 +71,7 @@ public final class SlowLog {
     }
     next[level] = now + INTERVAL_NANOS;
     String line =
-        "member %s: group %s: slow %s: %s took %s ms to %s, while all other requests of the group waited; make it cheaper, or check for GC pauses. Others are not logged for %s s"
+        "member %s: group %s: slow %s: %s took %s ms to %s, while all other requests of the group waited; make it cheaper, or check for GC pauses. Others are not logged for %s s%s"
             .formatted(
                 member,
                 group,
@@ -72,7 +79,8 @@ public final class SlowLog {
                 subject,
                 TimeUnit.NANOSECONDS.toMillis(nanos),
                 isCommand ? "apply" : "answer",
-                TimeUnit.NANOSECONDS.toSeconds(INTERVAL_NANOS));
+                TimeUnit.NANOSECONDS.toSeconds(INTERVAL_NANOS),
+                describe(statements));
     if (isWarning) {
       LOG.warn(line);
     } else {
@@ -81,17 +89,23 @@ public final class SlowLog {
   }
 
   /** Never a warning, because no other request has waited for it. */
-  synchronized void maybeLogReport(long group, String type, long nanos) {
+  synchronized void maybeLogReport(
+      long group, String type, long nanos, @Nullable StatementTimes statements) {
     long now = clock.nanoTime();
     if (now - nextReportNanos >= 0) {
       nextReportNanos = now + INTERVAL_NANOS;
       LOG.info(
-          "member {}: group {}: slow report: {} took {} ms beside the commands. Others are not logged for {} s",
+          "member {}: group {}: slow report: {} took {} ms beside the commands. Others are not logged for {} s{}",
           member,
           group,
           type,
           TimeUnit.NANOSECONDS.toMillis(nanos),
-          TimeUnit.NANOSECONDS.toSeconds(INTERVAL_NANOS));
+          TimeUnit.NANOSECONDS.toSeconds(INTERVAL_NANOS),
+          describe(statements));
     }
+  }
+
+  private static String describe(@Nullable StatementTimes statements) {
+    return statements == null ? "" : statements.describeSlowest();
   }
 }
