@@ -38,6 +38,7 @@ import picocli.CommandLine.ScopeType;
       StatusCommand.class,
       DataCommands.Call.class,
       DataCommands.Query.class,
+      SqlCommand.class,
       ReplicaCommands.Check.class,
       ReplicaCommands.Halted.class,
       ReplicaCommands.Skip.class,

@@ -55,7 +55,7 @@ final class Endpoints {
       paramLabel = "HOST:PORT",
       scope = ScopeType.INHERIT,
       description =
-          "Remote ports of one or more hosts; the others are discovered. For call and query, "
+          "Remote ports of one or more hosts; the others are discovered. For call, query and sql, "
               + DEV_PORT
               + " by default.")
   private List<String> seeds = new ArrayList<>();
@@ -97,6 +97,10 @@ final class Endpoints {
           "--endpoints is missing; name a host's remote port as HOST:PORT");
     }
     return seeds;
+  }
+
+  void defaultToDevPort() {
+    seeds = seedsOrDevPort();
   }
 
   List<String> seedsOrDevPort() {

@@ -21,6 +21,9 @@ final class Table {
   /** Characters that could start a line, control a terminal or reorder text. */
   private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{C}\\p{Zl}\\p{Zp}]");
 
+  /** A longer cell shifts only its own line, so that one huge value does not pad all rows. */
+  private static final int MAX_WIDTH = 200;
+
   private final List<String> columns;
   private final List<Map<String, @Nullable Object>> rows = new ArrayList<>();
 
@@ -45,14 +48,15 @@ final class Table {
 
   void print(PrintWriter out) {
     List<List<String>> lines = new ArrayList<>();
-    lines.add(columns.stream().map(name -> name.toUpperCase(Locale.ROOT)).toList());
+    lines.add(columns.stream().map(name -> escape(name.toUpperCase(Locale.ROOT))).toList());
     rows.forEach(row -> lines.add(columns.stream().map(name -> text(row.get(name))).toList()));
     int[] widths = new int[columns.size()];
     lines.forEach(line -> Arrays.setAll(widths, i -> Math.max(widths[i], line.get(i).length())));
     for (List<String> line : lines) {
       StringBuilder padded = new StringBuilder();
       for (int i = 0; i < widths.length; i++) {
-        padded.append(line.get(i)).append(" ".repeat(widths[i] - line.get(i).length() + 2));
+        int padding = Math.max(0, Math.min(widths[i], MAX_WIDTH) - line.get(i).length());
+        padded.append(line.get(i)).append(" ".repeat(padding + 2));
       }
       out.println(padded.toString().stripTrailing());
     }

@@ -582,8 +582,10 @@ class AdminToolTest {
       fails(1, "raise-version 2 --yes", "TLS options");
       options = as.apply(ca.pem("CN=alice"));
       fails(1, "raise-version 2 --yes", "does not allow ADMINISTER to CN=alice");
+      fails(1, "sql VALUES(1)", "does not allow ADMINISTER to CN=alice");
       assertThat(column("groups", "version")).containsExactly("1");
       options = as.apply(ca.pem("CN=ops"));
+      fails(1, "sql VALUES(1)", "needs a JdbcMachine on SQLite");
       run(0, "raise-version 2 --yes");
       assertThat(node.applicationVersion()).isEqualTo(2);
     }

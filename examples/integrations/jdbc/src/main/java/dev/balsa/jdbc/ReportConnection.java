@@ -96,6 +96,16 @@ final class ReportConnection implements SqlReader.Source {
     }
   }
 
+  interface Use<T> {
+    T run(Sql sql, QueryGuard guard) throws SQLException;
+  }
+
+  /** For the report's last use of the connection, which may therefore change its settings. */
+  <T> T runLast(Use<T> use) throws SQLException {
+    QueryGuard guard = Objects.requireNonNull(QueryGuard.current());
+    return prepare().run(guard, /* isWrite= */ false, () -> use.run(sql, guard));
+  }
+
   /** Not after the close, when it would discard the database that has replaced this one. */
   private synchronized void maybeReport(IOException fault) {
     if (!isClosed && fault instanceof CorruptDataException) {

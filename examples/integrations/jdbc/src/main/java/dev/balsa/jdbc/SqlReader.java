@@ -74,6 +74,14 @@ public final class SqlReader {
     return source;
   }
 
+  /** Never the machine's connection, on which a report runs if it cannot be detached. */
+  ReportConnection ownConnection() {
+    if (source instanceof ReportConnection own) {
+      return own;
+    }
+    throw new IllegalStateException("the report has no connection of its own");
+  }
+
   void end() {
     source = null;
   }

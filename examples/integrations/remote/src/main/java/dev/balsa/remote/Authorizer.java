@@ -30,8 +30,8 @@ public interface Authorizer {
     INSPECT,
     /**
      * Change membership, leadership, placement or versions; take a snapshot; check, replace or
-     * restart a replica; see or skip a halted command; take a backup, which reveals the whole
-     * state; restore a lost shard.
+     * restart a replica; see or skip a halted command; take a backup or run SQL, which reveal the
+     * whole state; restore a lost shard.
      */
     ADMINISTER
   }

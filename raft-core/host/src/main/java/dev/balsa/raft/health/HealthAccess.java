@@ -4,6 +4,7 @@ package dev.balsa.raft.health;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +21,10 @@ public final class HealthAccess {
   private static volatile @Nullable Function<Object, ApplyProgress> progress;
   private static volatile @Nullable Function<Object, ReplicaNotes> notes;
   private static volatile @Nullable Consumer<Object> replacements;
+  private static volatile @Nullable Function<Object, Machine> machines;
+
+  /** A replica's state machine. Only a read may ask for the index that it has applied. */
+  public record Machine(Object stateMachine, LongSupplier appliedIndex) {}
 
   private HealthAccess() {}
 
@@ -32,6 +37,10 @@ public final class HealthAccess {
     notes = notesOf;
     calls = callsOf;
     progress = progressOf;
+  }
+
+  public static void registerMachines(Function<Object, Machine> machineOf) {
+    machines = machineOf;
   }
 
   /** Those of the host of a {@code RaftNode}. */
@@ -50,6 +59,11 @@ public final class HealthAccess {
   /** Counts a replaced host in the metrics of a {@code RaftNode}. */
   public static void countReplacement(Object node) {
     Objects.requireNonNull(replacements).accept(node);
+  }
+
+  /** That of a {@code RaftNode}. */
+  public static Machine machineOf(Object node) {
+    return Objects.requireNonNull(machines).apply(node);
   }
 
   /** That of a {@code RaftNode}. */

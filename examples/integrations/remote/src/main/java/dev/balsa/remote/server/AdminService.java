@@ -25,6 +25,8 @@ import dev.balsa.remote.proto.RecoveryReport;
 import dev.balsa.remote.proto.SessionLimitsRequest;
 import dev.balsa.remote.proto.SkipRequest;
 import dev.balsa.remote.proto.SnapshotReport;
+import dev.balsa.remote.proto.SqlAnswer;
+import dev.balsa.remote.proto.SqlRequest;
 import dev.balsa.remote.proto.Target;
 import dev.balsa.remote.proto.VersionRequest;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -51,8 +53,10 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   private final LocalGroups groups;
   private final Access access;
   private final Executor loops;
+  private final int maxMessageBytes;
 
-  AdminService(LocalGroups groups, Access access, Executor loops) {
+  AdminService(LocalGroups groups, Access access, Executor loops, int maxMessageBytes) {
+    this.maxMessageBytes = maxMessageBytes;
     this.groups = groups;
     this.access = access;
     this.loops = loops;
@@ -117,6 +121,22 @@ final class AdminService extends AdminGrpc.AdminImplBase {
         () ->
             CompletableFuture.completedFuture(
                 node(in).haltedEntry().map(Reports::halt).orElse(HaltReport.getDefaultInstance())));
+  }
+
+  @Override
+  public void sql(SqlRequest in, StreamObserver<SqlAnswer> out) {
+    serve(
+        Action.ADMINISTER,
+        in.getGroup(),
+        out,
+        () -> {
+          if (in.getMember() != 0) {
+            requireThisHost(Target.newBuilder().setMember(in.getMember()).build());
+          }
+          SqlCall call = new SqlCall(groups.node(in.getGroup()), in, maxMessageBytes);
+          log("Sql", call.describe());
+          return call.start();
+        });
   }
 
   @Override

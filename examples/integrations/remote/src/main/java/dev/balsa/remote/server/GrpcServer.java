@@ -142,7 +142,7 @@ public final class GrpcServer {
         .permitKeepAliveTime(10, TimeUnit.SECONDS)
         .intercept(access);
     List<BindableService> services = new ArrayList<>();
-    services.add(new AdminService(groups, access, loops));
+    services.add(new AdminService(groups, access, loops, maxMessageBytes));
     services.add(new BackupService(groups, access));
     services.add(new HealthService(groups, inFlight, calls != null));
     if (calls != null) {

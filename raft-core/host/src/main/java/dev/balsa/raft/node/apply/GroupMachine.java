@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.apply;
 
+import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.MemberId;
@@ -68,6 +69,10 @@ public final class GroupMachine<R> {
 
   long applied() {
     return applied;
+  }
+
+  public HealthAccess.Machine view() {
+    return new HealthAccess.Machine(stateMachine, this::applied);
   }
 
   /** The highest that {@link #applied} has been. */

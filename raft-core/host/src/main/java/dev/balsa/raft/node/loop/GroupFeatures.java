@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.loop;
 
+import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.health.ReplicaNotes;
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.node.apply.ApplyReporter;
@@ -74,6 +75,8 @@ import org.jspecify.annotations.Nullable;
 public final class GroupFeatures<R> {
   public final @Nullable MachineControl control;
 
+  public final HealthAccess.Machine machineView;
+
   public final boolean acceptsRawCommands;
   public final @Nullable MemberPolls polls;
   public final @Nullable MigrationPolls migrationPolls;
@@ -124,6 +127,7 @@ public final class GroupFeatures<R> {
     this.snapshots = new GroupSnapshots(context, loop, core, machine, reporter, host.log());
     this.status = new GroupStatus(context, core, snapshots::allFailures);
     this.control = machine.control();
+    this.machineView = machine.view();
     this.disk = context.databaseDisk;
     this.acceptsRawCommands = machine.acceptsRawCommands();
     this.gates =

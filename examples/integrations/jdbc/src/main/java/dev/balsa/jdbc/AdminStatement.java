@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.jdbc;
+
+import dev.balsa.raft.query.AdminSql.Answer;
+import dev.balsa.raft.query.QueryGuard;
+import java.nio.charset.StandardCharsets;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.sqlite.SQLiteConnection;
+import org.sqlite.SQLiteErrorCode;
+import org.sqlite.SQLiteLimits;
+
+/**
+ * One statement of {@code balsa-admin sql}. It runs on a report's connection, which SQLite has
+ * opened read-only and which is closed afterwards. Used once, on the report's thread.
+ */
+@NullMarked
+final class AdminStatement {
+  /** The default of maxMessageBytes. A smaller answer may still be computed from such values. */
+  private static final int MAX_VALUE_BYTES = 4 << 20;
+
+  /** For all values of a statement together. SQLite keeps them outside the heap. */
+  private static final int MAX_MEMORY_BYTES = 256 << 20;
+
+  /** Nested views and common table expressions can make a short text a huge program. */
+  private static final int MAX_INSTRUCTIONS = 250_000;
+
+  /** More than a value's tags on the wire, so that many NULLs cannot fill the heap either. */
+  private static final int CELL_BYTES = 24;
+
+  /** The instructions that can leave a long value in a register. */
+  private static final Set<String> PRODUCERS =
+      Set.of("Column", "VColumn", "Function", "PureFunc", "Concat", "Copy", "AggStep");
+
+  private final String source;
+  private final int maxRows;
+  private final int maxBytes;
+  private int maxValueBytes;
+
+  AdminStatement(String source, int maxRows, int maxBytes) {
+    this.source = source;
+    this.maxRows = maxRows;
+    this.maxBytes = maxBytes;
+    this.maxValueBytes = Math.max(MAX_VALUE_BYTES, maxBytes);
+  }
+
+  /** A failure is never reported as corruption, because a statement can provoke that error. */
+  Answer runOn(ReportConnection connection) {
+    SqlText text = checkedText();
+    try {
+      return connection.runLast((sql, guard) -> run(sql, text, guard));
+    } catch (SQLException e) {
+      String why = String.valueOf(e.getMessage());
+      if (e.getErrorCode() == SQLiteErrorCode.SQLITE_READONLY.code) {
+        why = "the statement must only read; send a command to write";
+      } else if (e.getErrorCode() == SQLiteErrorCode.SQLITE_TOOBIG.code) {
+        why =
+            "a value or a sorted row is over this statement's limit of %s bytes; read fewer columns, or use length()"
+                .formatted(maxValueBytes);
+      }
+      throw new IllegalArgumentException(why, e);
+    }
+  }
+
+  /**
+   * The read-only connection refuses writes to the database, but not ATTACH, VACUUM INTO or a
+   * temporary table. A pragma can change the whole process as soon as it is compiled, even after
+   * EXPLAIN. The driver offers no authorizer, so the first keyword decides what SQLite may see.
+   */
+  private SqlText checkedText() {
+    List<SqlText> statements = SqlText.of(source, /* isH2= */ false).statements();
+    if (statements.size() != 1) {
+      throw new IllegalArgumentException(
+          "expected one statement, but got %s; send one at a time".formatted(statements.size()));
+    }
+    SqlText text = statements.get(0);
+    int first = text.has(0, "EXPLAIN", "QUERY", "PLAN") ? 3 : text.has(0, "EXPLAIN") ? 1 : 0;
+    boolean isExplainedWrite =
+        first > 0 && text.isAny(first, "INSERT", "REPLACE", "UPDATE", "DELETE");
+    if (!text.isAny(first, "SELECT", "VALUES", "WITH") && !isExplainedWrite) {
+      throw new IllegalArgumentException(
+          "the statement must only read, but has '%s'; use SELECT, VALUES, WITH or EXPLAIN, and for a pragma its function, such as pragma_table_info('t')"
+              .formatted(text.word(first)));
+    }
+    return text;
+  }
+
+  private Answer run(Sql sql, SqlText text, QueryGuard guard) throws SQLException {
+    SQLiteConnection connection = sql.connection().unwrap(SQLiteConnection.class);
+    connection.setLimit(SQLiteLimits.SQLITE_LIMIT_VDBE_OP, MAX_INSTRUCTIONS);
+    connection.setLimit(SQLiteLimits.SQLITE_LIMIT_LENGTH, maxValueBytes);
+    try (PreparedStatement statement = connection.prepareStatement(text.toString())) {
+      if (!text.has(0, "EXPLAIN")) {
+        if (statement.getParameterMetaData().getParameterCount() > 0) {
+          throw new IllegalArgumentException("the statement has a parameter; write its value");
+        }
+        // SQLite limits each value, but a row of a thousand such values would take gigabytes.
+        List<String> program = sql.query("EXPLAIN " + text, row -> row.getString("opcode"));
+        int values = (int) program.stream().filter(PRODUCERS::contains).count();
+        maxValueBytes = Math.min(maxValueBytes, MAX_MEMORY_BYTES / Math.max(1, values));
+        connection.setLimit(SQLiteLimits.SQLITE_LIMIT_LENGTH, maxValueBytes);
+      }
+      // Unlike executeQuery, this lets SQLite refuse a write that returns no rows.
+      statement.execute();
+      return read(statement.getResultSet(), guard);
+    }
+  }
+
+  private Answer read(ResultSet row, QueryGuard guard) throws SQLException {
+    List<String> columns = new ArrayList<>();
+    long bytes = 0;
+    for (int i = 1; i <= row.getMetaData().getColumnCount(); i++) {
+      columns.add(row.getMetaData().getColumnLabel(i));
+      bytes += bytesOf(columns.get(i - 1));
+    }
+    List<List<String>> rows = new ArrayList<>();
+    while (row.next()) {
+      List<String> values = new ArrayList<>(columns.size());
+      for (int i = 1; i <= columns.size(); i++) {
+        values.add(literal(row.getObject(i)));
+        bytes += bytesOf(values.get(i - 1));
+        if (bytes > maxBytes || rows.size() == maxRows) {
+          return new Answer(columns, rows, /* isCut= */ true);
+        }
+      }
+      guard.onRow();
+      rows.add(values);
+    }
+    return new Answer(columns, rows, /* isCut= */ false);
+  }
+
+  private static String literal(@Nullable Object value) {
+    if (value instanceof String text) {
+      return "'" + text.replace("'", "''") + "'";
+    } else if (value instanceof byte[] blob) {
+      return "x'" + HexFormat.of().formatHex(blob) + "'";
+    }
+    return value == null ? "NULL" : value.toString().replace("Infinity", "9e999");
+  }
+
+  private static int bytesOf(String cell) {
+    return CELL_BYTES + cell.getBytes(StandardCharsets.UTF_8).length;
+  }
+}

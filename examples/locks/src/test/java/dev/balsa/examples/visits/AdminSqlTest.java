@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.examples.visits;
+
+import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static dev.balsa.raft.waiting.Waits.await;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.server.BalsaServer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code balsa-admin sql} as a process, against a server on SQLite. */
+@Tag("slow")
+@Timeout(300)
+class AdminSqlTest {
+  private static final String ENDLESS = "WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) ";
+  private String address;
+
+  @Test
+  void printsRowsAndStopsWithTheTool(@TempDir Path directory) throws Exception {
+    Map<String, Object> settings =
+        Map.of(
+            "id",
+            1,
+            "data-dir",
+            directory,
+            "members",
+            "1=127.0.0.1:0",
+            "remote.bind",
+            "127.0.0.1:0",
+            "remote.allow-any-admin",
+            true,
+            "wal.segment-bytes",
+            "1MB");
+    try (var server =
+        BalsaServer.of(Visits.PROTOCOL, new Visits(), Visits::visits).start(settings)) {
+      address = server.remoteAddress();
+      awaitSettled(server.group().node());
+      long index =
+          server.group().execute(new Visits.Visit("a\nb", Duration.ofDays(1))).get().index();
+
+      String select = "SELECT name, NULL a, 'NULL' a, x'0f' b, 9e999 c FROM users";
+      String table = output(select);
+      assertThat(table).containsIgnoringWhitespaces("a\\u000ab NULL 'NULL' x'0f' 9e999");
+      assertThat(Long.valueOf(table.replaceAll("(?s).*index: (\\d+).*", "$1")))
+          .isBetween(index, server.group().node().readIndex().get());
+      assertThat(output(select, "--json", "--member", "1"))
+          .contains(
+              "[{'name':'a\\nb','a':null,'a:2':'NULL','b':{'blob':'0f'},'c':9E+999}]"
+                  .replace('\'', '"'));
+      assertThat(output(ENDLESS + "SELECT i FROM n")).contains("cut after 1000 rows");
+      assertThat(output("SELECT * FROM nothing_here")).contains("QUERY_FAILED", "no such table");
+
+      Process tool = start(ENDLESS + "SELECT max(i) FROM n", "--timeout", "10m");
+      try {
+        await("the statement runs", AdminSqlTest::isRunning);
+      } finally {
+        tool.destroy();
+      }
+      await("the statement has stopped", () -> !isRunning());
+    }
+  }
+
+  private static boolean isRunning() {
+    return Thread.getAllStackTraces().values().stream()
+        .flatMap(Arrays::stream)
+        .anyMatch(frame -> frame.getClassName().endsWith(".AdminStatement"));
+  }
+
+  private Process start(String... arguments) throws IOException {
+    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    List<String> command = new ArrayList<>(List.of(java, "-XX:TieredStopAtLevel=1"));
+    command.addAll(List.of("-cp", System.getProperty("java.class.path")));
+    command.addAll(List.of("dev.balsa.admin.AdminTool", "--endpoints", address, "sql"));
+    command.addAll(List.of(arguments));
+    return new ProcessBuilder(command).redirectErrorStream(true).start();
+  }
+
+  private String output(String... arguments) throws IOException {
+    try (var output = start(arguments).getInputStream()) {
+      return new String(output.readAllBytes(), UTF_8);
+    }
+  }
+}
