@@ -136,6 +136,10 @@ public final class SimulatedTransport implements Transport {
 
   @Override
   public void removePeer(long id) {
+    if (id >= peers.length) {
+      // An id from acceptIdle, which has neither a host nor a wire.
+      return;
+    }
     peers[(int) id] = null;
     world.network().reset(id(), id);
     disconnect(incoming.remove(id));
