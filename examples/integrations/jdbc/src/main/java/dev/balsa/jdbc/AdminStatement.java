@@ -39,6 +39,16 @@ final class AdminStatement {
   private static final Set<String> PRODUCERS =
       Set.of("Column", "VColumn", "Function", "PureFunc", "Concat", "Copy", "AggStep");
 
+  /**
+   * The driver's own functions that escape the limits. The first four allocate their result before
+   * SQLite checks its length. The others recurse through an unbalanced tree of all values, which
+   * for a sorted column takes quadratic time and can overflow the native stack.
+   */
+  private static final Set<String> UNBOUNDED =
+      Set.of("replicate", "padl", "padr", "padc", "mode", "lower_quartile", "upper_quartile");
+
+  private record Instruction(String opcode, String operand) {}
+
   private final String source;
   private final int maxRows;
   private final int maxBytes;
@@ -101,15 +111,29 @@ final class AdminStatement {
         if (statement.getParameterMetaData().getParameterCount() > 0) {
           throw new IllegalArgumentException("the statement has a parameter; write its value");
         }
+        List<Instruction> program =
+            sql.query(
+                "EXPLAIN " + text,
+                row -> new Instruction(row.getString("opcode"), "" + row.getString("p4")));
+        program.forEach(AdminStatement::requireBounded);
         // SQLite limits each value, but a row of a thousand such values would take gigabytes.
-        List<String> program = sql.query("EXPLAIN " + text, row -> row.getString("opcode"));
-        int values = (int) program.stream().filter(PRODUCERS::contains).count();
+        int values = (int) program.stream().filter(each -> PRODUCERS.contains(each.opcode)).count();
         maxValueBytes = Math.min(maxValueBytes, MAX_MEMORY_BYTES / Math.max(1, values));
         connection.setLimit(SQLiteLimits.SQLITE_LIMIT_LENGTH, maxValueBytes);
       }
       // Unlike executeQuery, this lets SQLite refuse a write that returns no rows.
       statement.execute();
       return read(statement.getResultSet(), guard);
+    }
+  }
+
+  /** Unlike the text, the program also shows the calls in a view. They read as {@code padl(2)}. */
+  private static void requireBounded(Instruction instruction) {
+    String name = instruction.operand.split("\\(", 2)[0];
+    if (Set.of("Function", "AggStep").contains(instruction.opcode) && UNBOUNDED.contains(name)) {
+      throw new IllegalArgumentException(
+          "%s() could exhaust the member's memory; use format(), percentile() or GROUP BY"
+              .formatted(name));
     }
   }
 

@@ -79,6 +79,9 @@ class AdminStatementTest {
   void limitsValuesAndRowsForThisStatementAlone() {
     assertFails("SELECT randomblob(5e6)", "limit of 4194304 bytes");
     assertFails("SELECT 1" + ", randomblob(4e6)".repeat(128), "limit of 2097152 bytes");
+    assertFails("SELECT \"REPLICATE\"('x', 5000000)", "replicate() could exhaust");
+    assertFails("SELECT mode(a) FROM t", "mode() could exhaust");
+    assertThat(run("SELECT 'mode(1)', median(a) mode FROM t").rows()).hasSize(1);
     var answer = run("VALUES (zeroblob(300)), (zeroblob(300))");
     assertThat(answer.rows()).hasSize(1);
     assertThat(answer.isCut()).isTrue();
