@@ -174,7 +174,13 @@ final class Advice {
               ShardEvent.REINSTATE, group, shards -> shards.reinstateReplica(group, host));
       case DISCARD -> {
         world.deletions(group).forget(host);
-        operator.call(step.text(), shards -> shards.discardReplica(group, host));
+        operator.call(
+            step.text(),
+            shards ->
+                shards
+                    .unexpectedReplicas()
+                    .thenAccept(found -> world.placements.onDiscard(group, host, found))
+                    .thenCompose(noted -> shards.discardReplica(group, host)));
       }
       case RESTORE_SHARD -> backups.restoreShard(group, mayFail);
       case DELETE_SHARD -> {

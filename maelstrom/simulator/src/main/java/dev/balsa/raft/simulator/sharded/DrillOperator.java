@@ -56,9 +56,7 @@ final class DrillOperator {
         WARM_UP_NANOS,
         () -> isNotAlarmed() && world.figures().succeeded() >= Figures.MIN_OPERATIONS);
     world.clients.stop();
-    require(
-        await(() -> isNotAlarmed() && world.admin.unfinished.isEmpty() && world.clients.isIdle()),
-        "calls do not end: " + world.admin.unfinished);
+    require(awaitEndOfCalls(), "calls do not end: " + world.admin.unfinished);
     require(await(world.clients.tables::isIdle), "a shard keeps its lowered session limits");
     world.clients.tables.stop();
     world.passMillis(3_000);
@@ -79,6 +77,20 @@ final class DrillOperator {
 
   boolean await(BooleanSupplier condition) {
     return world.await(patienceMillis * Deployment.MILLI, condition);
+  }
+
+  /** In a long run, the workload plans calls further ahead than the operator waits for one. */
+  private boolean awaitEndOfCalls() {
+    while (true) {
+      boolean hasPlannedCall = world.operator.hasPlannedCall();
+      if (await(
+          () -> isNotAlarmed() && world.admin.unfinished.isEmpty() && world.clients.isIdle())) {
+        return true;
+      }
+      if (!hasPlannedCall || world.verdict().violation() != null) {
+        return false;
+      }
+    }
   }
 
   /** Gives these steps a third of the usual time. */

@@ -92,6 +92,16 @@ final class PlacementChecker {
     return true;
   }
 
+  /** The operator discards this host's replica, which may be among these. */
+  void onDiscard(long shard, long host, List<UnexpectedReplica> unexpected) {
+    for (UnexpectedReplica copy : unexpected) {
+      if (copy.shard() == shard && copy.host() == host) {
+        marks.on(Excuse.COPY_DISCARDED);
+        discarded.add(copy);
+      }
+    }
+  }
+
   void onReplicaDeleted(long shard, long host) {
     // A learner that keeps the copy of an interrupted restore can join only once that is discarded.
     boolean isOfOtherFounding =

@@ -23,6 +23,9 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class PlacementWorkload {
+  private static final String PLANNED_ADD = "add a host";
+  private static final String PLANNED_DRAIN = "drain a host";
+
   /** The shards that were created and are not being deleted. */
   final List<Long> live = new ArrayList<>();
 
@@ -67,13 +70,18 @@ final class PlacementWorkload {
     loop();
     admin.after(
         random.between(0, millis / 3),
-        "add a host",
+        PLANNED_ADD,
         () ->
             addHost(
                 Deployment.HOSTS,
                 () ->
                     admin.after(
-                        random.between(0, 2 * millis / 3), "drain a host", this::drainAndRemove)));
+                        random.between(0, 2 * millis / 3), PLANNED_DRAIN, this::drainAndRemove)));
+  }
+
+  /** Whether the time for adding or draining a host has yet to come. */
+  boolean hasPlannedCall() {
+    return admin.unfinished.contains(PLANNED_ADD) || admin.unfinished.contains(PLANNED_DRAIN);
   }
 
   void stop() {

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.tool;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.simulator.Profile;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Correct runs that the simulator must not report as faults of the library. */
+@Tag("slow")
+class RareSchedulesTest {
+  @ParameterizedTest(name = "{0}")
+  @CsvSource({
+    "unknown peers connect before the first election, idle-connections, 6527930365694, 5",
+    "a drill begins long before a planned drain, dead-host-drills, 6527930369207, 30",
+    "the operator discards the copy of a failed restore, shard-drills, 6527930366895, 10"
+  })
+  void passes(String schedule, String profile, long seed, int seconds) {
+    Subject subject = new Subject(Profile.named(profile), seed, Duration.ofSeconds(seconds), null);
+
+    assertThat(subject.run(subject.faults(), null).violation()).as(schedule).isNull();
+  }
+}
