@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.health.StatementTimes;
 import dev.balsa.raft.node.CapturedLog;
+import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.waiting.Waits;
+import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -19,6 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 @Tag("slow")
 class SlowStatementTest {
@@ -31,21 +36,48 @@ class SlowStatementTest {
     "false, slow command: java.lang.String, SCAN t",
     "false, slow command: onTime, SCAN t",
     "false, slow command: nextDeadline, SCAN t",
+    "false, slow report, SCAN t",
     "true, slow query, PUBLIC.T.tableScan"
   })
   void theLineNamesTheStatementWithoutValues(boolean isH2, String call, String plan)
       throws Exception {
     var machine = new Scanning(isH2 ? SqlDatabase.h2() : SqlDatabase.sqlite(), call);
     var group = SoleMember.start(root, machine, all -> all.slowThreshold(Duration.ofMillis(900)));
+    // A slow report is logged at INFO, which is too much for the module's other tests.
+    Logger host = LoggerFactory.getLogger(HostLogger.NAME);
+    Field level = host.getClass().getDeclaredField("currentLogLevel");
+    level.setAccessible(true);
+    int before = level.getInt(host);
+    level.setInt(host, Level.INFO.toInt());
     try (var log = new CapturedLog()) {
       group.execute("INSERT INTO t VALUES (1, 'a')").get();
-      if (call.contains("query")) {
+      if (!call.contains("command")) {
         group.report(m -> m.sqlReport(reader -> reader.query(SCAN, row -> pause()))).get();
       }
       Waits.await("the line", () -> !log.lines(call).isEmpty());
       assertThat(log.lines(call).get(0))
           .contains("ran 1 time(s)")
           .endsWith("ms: SELECT id FROM t WHERE a <> ? AND id + ? < ?; plan: " + plan);
+    } finally {
+      level.setInt(host, before);
+      group.node().close();
+    }
+  }
+
+  @Test
+  void theStatementOfALibraryIsNamed() throws Exception {
+    var machine =
+        new Scanning(SqlDatabase.sqlite(), "") {
+          @Override
+          protected Long apply(String statement, long index) {
+            super.apply(statement, index);
+            assertThat(StatementTimes.end().describeSlowest()).endsWith("id = ?; plan: SCAN t");
+            return 1L;
+          }
+        };
+    var group = SoleMember.start(root, machine, all -> {});
+    try {
+      assertThat(group.execute("DELETE FROM t WHERE id = 7").get().value()).isEqualTo(1L);
     } finally {
       group.node().close();
     }
@@ -83,7 +115,7 @@ class SlowStatementTest {
   }
 
   /** Steps slowly through the rows of one statement, once and in one kind of call. */
-  private static final class Scanning extends Scripted {
+  private static class Scanning extends Scripted {
     private final String call;
     private boolean isDue;
 
