@@ -168,8 +168,11 @@ class TombstoneTest {
   @Test
   void deletingFreesTheGroupsSegments() throws IOException {
     populate();
-    assertThat(wal.segmentCount()).isGreaterThan(2);
+    int before = wal.segmentCount();
+    assertThat(before).isGreaterThan(3);
     finish(wal.submitChanges(List.of(GroupChange.delete(DELETED))));
+    assertThat(wal.segmentCount()).isEqualTo(before - 2);
+    finish(wal.reclaim(/* releaseUnused= */ false));
     assertThat(wal.segmentCount()).isEqualTo(1);
   }
 

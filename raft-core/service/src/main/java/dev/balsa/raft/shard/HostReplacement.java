@@ -71,7 +71,11 @@ final class HostReplacement implements Dispatcher.Follower {
 
   @Override
   public int run(Set<Long> changedShards, boolean isPoll) {
-    if (!isPoll || limitMillis == 0) {
+    if (limitMillis == 0) {
+      // Nothing else reads this set, which would keep the id of every shard that has ever moved.
+      catalog.advanced.clear();
+      return 0;
+    } else if (!isPoll) {
       return 0;
     }
     moves.update(silence.update());
