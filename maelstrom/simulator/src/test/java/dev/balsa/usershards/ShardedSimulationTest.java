@@ -34,6 +34,7 @@ class ShardedSimulationTest {
     SimulationReport report =
         ShardedSimulation.of(new LeaseService())
             .upgradeFrom(new OldLeaseService())
+            .firstSeed(3)
             .seeds(2)
             .check();
 
