@@ -347,7 +347,9 @@ class RollingMigrationTest {
             nodes.get(id).raiseApplicationVersion(2).get(DEADLINE_SECONDS, SECONDS);
             return true;
           } catch (ExecutionException e) {
-            if (e.getCause() instanceof RefusedException refused && refused.code().isEmpty()) {
+            if (e.getCause() instanceof RefusedException refused
+                && refused.code().isEmpty()
+                && !refused.getMessage().contains("needs feature level")) {
               return false;
             }
             throw e;

@@ -91,6 +91,17 @@ public final class FoundingLevel implements GroupPart {
         && (first.members().size() > 1 || first.featureLevel() > CHECKPOINTS.level());
   }
 
+  /**
+   * Whether this is an imported database whose founder is not bound yet, which takes one tick. It
+   * begins at level 1, where the level cannot be marked as pending. If a member were added first,
+   * the binding could not know that member's level, and the group would stay at level 1.
+   */
+  static boolean awaitsBinding(Membership membership) {
+    return membership.featureLevel() == CHECKPOINTS.level()
+        && membership.members().size() == 1
+        && !membership.isBound();
+  }
+
   @Override
   public boolean hasWork() {
     return isFounding;

@@ -144,7 +144,8 @@ public final class MembershipChanges {
     if (current != null && needsCheck) {
       return isRoutine(current.request);
     }
-    return status.membership().id().index() > status.hardState().commit();
+    return status.membership().id().index() > status.hardState().commit()
+        || FoundingLevel.awaitsBinding(status.membership());
   }
 
   /**

@@ -10,6 +10,7 @@ import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.HostMetrics;
 import dev.balsa.raft.node.Tally;
+import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.durable.DurableCluster.Peer;
 import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.LogIdentity;
@@ -28,6 +29,8 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Restarts, flushes, databases that do not fit the log, and founding on existing data. */
 class DurableStartTest {
@@ -249,6 +252,25 @@ class DurableStartTest {
     found(new FileTally());
     cluster.write(1);
     cluster.awaitCaughtUp(only);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, 0", "true, 50", "false, 0", "false, 50"})
+  void importReachesTheNewestLevelIfAMemberIsAddedAtOnce(boolean isDurable, int ticksUntilItStarts)
+      throws IOException {
+    existingData(500);
+    Supplier<StateMachine<Integer>> machines = isDurable ? FileTally::new : Tally::new;
+    found(machines.get());
+    cluster.await(only.node.readIndex());
+    assertThat(only.node.status().membership().isBound()).isFalse();
+
+    var change = only.node.changeMembership(MembershipChange.none().addLearner(Member.of(2, "m2")));
+    cluster.await(change);
+    cluster.tick(ticksUntilItStarts);
+    cluster.peer(2).start(machines.get());
+    cluster.tick(50);
+    assertThat(only.node.status().membership().featureLevel())
+        .isEqualTo(HostSettings.FEATURE_LEVEL);
   }
 
   @Test
