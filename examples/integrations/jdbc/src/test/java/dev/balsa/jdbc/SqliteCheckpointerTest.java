@@ -24,7 +24,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
 
@@ -181,11 +180,15 @@ class SqliteCheckpointerTest {
     isLocked.acquireUninterruptibly();
   }
 
-  /** A busy writer adds over 1,000 pages during each round, so that few are never left. */
+  /**
+   * A busy writer adds over 1,000 pages during each round, so that few are never left. If a commit
+   * overtakes each round, none syncs the file, and the writer may still leave only one last round.
+   */
   @ParameterizedTest
-  @ValueSource(ints = {1, 4_200_000})
+  @CsvSource({"1,false", "4200000,false", "1,true"})
   @Tag("slow")
-  void theWalRestartsSoonAfterAReaderAlthoughEachRoundIsSlow(int bytesPerCommit) throws Exception {
+  void theWalRestartsSoonAfterAReaderAlthoughEachRoundIsSlow(
+      int bytesPerCommit, boolean isOvertaken) throws Exception {
     Path file = directory.resolve("state.sqlite");
     try (Sql sql = SqlDatabase.sqlite().connect(file);
         var checkpointer =
@@ -200,6 +203,8 @@ class SqliteCheckpointerTest {
       }
       WalCopier copier = (WalCopier) lockOfRounds(checkpointer);
       long backlog = WalCopier.pagesOf(sql).written();
+      Field hasSyncedFile = WalCopier.class.getDeclaredField("hasSyncedFile");
+      hasSyncedFile.setAccessible(true);
 
       for (int commits = 0; WalCopier.pagesOf(sql).written() >= backlog; commits++) {
         assertThat(commits).isLessThan(8);
@@ -207,6 +212,9 @@ class SqliteCheckpointerTest {
         checkpointer.afterCommit();
         sql.update("INSERT INTO t (content) VALUES (zeroblob(?))", bytesPerCommit);
         copier.awaitRound();
+        if (isOvertaken) {
+          hasSyncedFile.set(copier, false);
+        }
         Thread.sleep(commits == 0 ? 400 : 0); // the pause after a round that a reader has held
         sql.commit();
       }
