@@ -6,12 +6,14 @@ import static dev.balsa.raft.waiting.Waits.awaitSuccess;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.balsa.raft.health.DatabaseNotes;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedGroup;
 import dev.balsa.raft.shard.ManualShards;
 import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.spi.MachineContext;
 import dev.balsa.raft.spi.Report;
 import java.io.IOException;
 import java.lang.reflect.Field;
@@ -34,7 +36,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.sqlite.SQLiteErrorCode;
+import org.sqlite.SQLiteException;
 
 /** Reports on real threads. */
 @Tag("slow")
@@ -252,9 +257,7 @@ class ReportsTest {
     machine.useWriteBuffer();
     group = SoleMember.start(root, machine, options -> {});
     var open = machine.machineControl().orElseThrow().transactions().orElseThrow();
-    Field statements = JdbcMachine.class.getDeclaredField("statements");
-    statements.setAccessible(true);
-    Sql sql = ((Statements) statements.get(machine)).sql;
+    Sql sql = connectionOf(machine);
     Function<Scripted, Report<Long>> onFullDisk =
         any -> {
           if (open.uncommittedBytes() > 0) {
@@ -277,6 +280,58 @@ class ReportsTest {
                 () -> report(reader -> number(reader, COUNT)).get(),
                 e -> RaftException.from(e).isRetryable()))
         .isEqualTo(rows);
+  }
+
+  /** SQLite gives the same error for a sort that is too large, and for evicting a changed page. */
+  @ParameterizedTest
+  @CsvSource({"true,RESTORING", "false,QUERY_FAILED"})
+  void aQueryThatLacksSpaceIsRefusedOnlyIfTheCommandsDoNotFitEither(boolean isFull, String reason)
+      throws Exception {
+    Scripted machine = new Scripted(SqlDatabase.sqlite(), List.of(TABLE));
+    machine.useWriteBuffer();
+    group = SoleMember.start(root, machine, options -> {});
+    var open = machine.machineControl().orElseThrow().transactions().orElseThrow();
+    Sql sql = connectionOf(machine);
+    RowMapper<String> lacksSpace =
+        row -> {
+          if (open.uncommittedBytes() == 0) {
+            return "the host has committed before the query";
+          }
+          sql.execute("ROLLBACK"); // as SQLite does
+          if (isFull) {
+            failCommits(sql);
+          }
+          throw new SQLiteException("no space", SQLiteErrorCode.SQLITE_FULL);
+        };
+
+    long rows = 0;
+    Throwable failure;
+    do {
+      group.execute(INSERT).get();
+      rows++;
+      failure = catchThrowable(group.read(any -> machine.query("SELECT 1", lacksSpace))::get);
+    } while (failure == null);
+
+    assertThat(RaftException.from(failure).reasonName()).isEqualTo(reason);
+    assertThat(
+            awaitSuccess(
+                () -> group.read(any -> machine.rows(COUNT)).get(),
+                e -> RaftException.from(e).isRetryable()))
+        .containsExactly(String.valueOf(rows));
+    assertThat(connectionOf(machine) != sql).as("has reopened").isEqualTo(isFull);
+    assertThat(DatabaseNotes.of((MachineContext) fieldOf(machine, "context")).readsOpenTransaction)
+        .as("later reads need no commit")
+        .isTrue();
+  }
+
+  private static Sql connectionOf(Scripted machine) throws ReflectiveOperationException {
+    return ((Statements) fieldOf(machine, "statements")).sql;
+  }
+
+  private static Object fieldOf(Scripted machine, String name) throws ReflectiveOperationException {
+    Field field = JdbcMachine.class.getDeclaredField(name);
+    field.setAccessible(true);
+    return field.get(machine);
   }
 
   /** SQLite reports a full disk when a commit needs more pages than this limit. */

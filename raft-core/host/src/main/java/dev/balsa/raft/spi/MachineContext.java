@@ -41,7 +41,8 @@ public interface MachineContext {
   /**
    * Reports a failure of the database that the host cannot see, as in a query. The host acts on a
    * {@link CorruptDataException} or {@link TransientStorageException} as if {@code apply} had
-   * thrown it.
+   * thrown it. A query that throws after it has reported the latter is refused with {@code
+   * RESTORING}, so that its caller can retry.
    */
   default void reportFailure(IOException failure) {}
 

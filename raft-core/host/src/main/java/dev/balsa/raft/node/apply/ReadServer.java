@@ -2,6 +2,7 @@
 package dev.balsa.raft.node.apply;
 
 import dev.balsa.raft.model.Refusal;
+import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.raft.node.ReplicaCondition.Use;
 import dev.balsa.raft.node.context.GroupHandle;
@@ -165,7 +166,20 @@ public final class ReadServer {
           health.activity().step(context.clock.nanoTime());
           return obstacle.get();
         };
-    runReads(() -> batch.serve(machine.applied(), beforeEach));
+    runReads(() -> batch.serve(machine.applied(), beforeEach, this::blame));
+  }
+
+  /**
+   * The failure for the caller of a query that has thrown. It is a refusal, which clients retry, if
+   * the database has a passing fault. The exception cannot show that, because its text may quote
+   * the caller's input.
+   */
+  Throwable blame(Throwable thrown) {
+    // A database that suspects a full disk asks for a commit, which reports the fault if it fails.
+    var unused = commitForReads();
+    return health.suspension().isReported()
+        ? new RefusedException(health.suspension().refusal())
+        : thrown;
   }
 
   /** Runs queries outside a batch of reads. Returns null, or why they could not run. */

@@ -208,7 +208,7 @@ public final class Waiters {
       answer = context.queries.run(group.id(), query, () -> haveAllLeft(waiters));
     } catch (Throwable e) {
       answers += waiters.size();
-      fail(waiters, e);
+      fail(waiters, reads.blame(e));
       return;
     } finally {
       context.calls.onQueryRan(group.id(), query, context.clock.nanoTime() - start);

@@ -6,6 +6,7 @@ import dev.balsa.raft.node.sched.RequestGate;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
+import java.util.function.UnaryOperator;
 
 /**
  * A read of a client of this member. Ended by the apply worker only.
@@ -73,7 +74,7 @@ public final class Read<T> extends Request<T> {
   }
 
   /** Runs the query; everything up to {@code index} is applied. */
-  void serve(long index) {
+  void serve(long index, UnaryOperator<Throwable> blame) {
     if (future().isDone()) {
       fail(new CancellationException()); // its caller has given up; this only releases its place
       return;
@@ -82,8 +83,7 @@ public final class Read<T> extends Request<T> {
     try {
       answer = query.apply(index);
     } catch (Throwable e) {
-      // The query is the caller's, and so is its mistake.
-      fail(e);
+      fail(blame.apply(e));
       return;
     }
     succeed(answer);

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * Reads that share one request for a read index, and so one answer.
@@ -15,10 +16,15 @@ import java.util.function.Supplier;
 public record ReadBatch(List<Read<?>> reads) {
   /** Asks {@code obstacle} before each read, because a query may find the database broken. */
   public void serve(long index, Supplier<Refusal> obstacle) {
+    serve(index, obstacle, UnaryOperator.identity());
+  }
+
+  /** The same, where {@code blame} turns what a query has thrown into its caller's failure. */
+  public void serve(long index, Supplier<Refusal> obstacle, UnaryOperator<Throwable> blame) {
     for (int i = 0; i < reads.size(); i++) {
       Refusal refusal = obstacle.get();
       if (refusal == null) {
-        reads.get(i).serve(index);
+        reads.get(i).serve(index, blame);
       } else {
         reads.get(i).refuse(refusal);
       }
