@@ -10,6 +10,7 @@ import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.OfflineReplay;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.simulator.kit.TestMachine;
+import dev.balsa.raft.spi.MachineControl.CheckedEntry;
 import dev.balsa.raft.wal.LogInspector;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -71,6 +72,23 @@ class EarlierReleaseTest {
     try (var cluster = new RewindCluster(directory)) {
       cluster.start(() -> Stamps.chain(oldest, release));
       assertThat(cluster.await(cluster.group(2).propose("first")).value()).isEqualTo(release);
+    }
+  }
+
+  @Test
+  void aNewClusterHoldsItsFirstCommandForAnAbsentFounder() throws IOException {
+    try (var cluster = new RewindCluster(directory)) {
+      // The preset would wait for the founder too.
+      cluster.hasPreset = false;
+      cluster.running = 2;
+      cluster.start(() -> new Stamps(SqlDatabase.sqlite(), 2).until(2, Stamps.chain(1, 1)));
+      var first = cluster.group(1).propose("first");
+      cluster.tick(50);
+      assertThat(first).isNotDone();
+
+      cluster.running = 3;
+      cluster.start(() -> Stamps.chain(1, 2));
+      assertThat(cluster.await(cluster.group(1).propose("second")).value()).isEqualTo(2);
     }
   }
 
@@ -149,6 +167,76 @@ class EarlierReleaseTest {
       cluster.forget(3);
       cluster.until(cluster.group(1).proposeOnce("new", "new")::isDone);
       assertThat(((Stamps) cluster.machines.get(1L)).rows()).containsExactly("old:1", "new:1");
+    }
+  }
+
+  /** The log has no command before the raise, so only its time entries can stop the member. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void aNewMemberNeverMissesADeadlineOfTheSchema(int founder) throws IOException {
+    try (var cluster = new RewindCluster(directory)) {
+      cluster.start(() -> Stamps.seeded(1, founder));
+      if (founder == 1) {
+        cluster.start(() -> Stamps.seeded(1, 2));
+        cluster.await(cluster.leader().raiseApplicationVersion(2));
+      }
+      assertThat(((Stamps) cluster.machines.get(1L)).rows()).containsExactly("fired by 1:0");
+      cluster.join(Stamps.seeded(2, 2));
+      assertThatThrownBy(() -> cluster.node(4).terminated().getNow(null))
+          .hasStackTraceContaining("start it with the copy of the earlier release");
+      cluster.forget(4);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aNewMemberNeedsNoCopyIfNoneHasHadADeadline(boolean isSeeded) throws IOException {
+    try (var cluster = new RewindCluster(directory)) {
+      cluster.start(() -> isSeeded ? Stamps.seeded(2, 2) : Stamps.chain(1, 2));
+      cluster.write("new");
+      Stamps added = isSeeded ? Stamps.seeded(2, 2) : Stamps.chain(2, 2);
+      cluster.join(added);
+      assertThat(added.rows()).isEqualTo(((Stamps) cluster.machines.get(1L)).rows());
+    }
+  }
+
+  @Test
+  void aLeaderWithoutTheCopyLetsNoOverdueDeadlineFire() throws IOException {
+    try (var cluster = new RewindCluster(directory.resolve("live"))) {
+      cluster.start(() -> Stamps.chain(1, 1));
+      cluster.write("overdue");
+      cluster.backUp(1);
+      cluster.start(() -> Stamps.chain(2, 2));
+      cluster.await(cluster.leader().raiseApplicationVersion(2));
+      long last = cluster.write("new");
+      assertThat(((Stamps) cluster.machines.get(1L)).rows()).contains("fired by 2:1");
+      cluster.stopAll();
+      // A member with the copy would apply the log as this replay does.
+      assertThat(rowsIn(rewind(cluster, Stamps.chain(1, 2), last))).containsExactly("fired by 2:1");
+    }
+  }
+
+  @Test
+  void theCopyDecidesWhichUndecodableCommandIsSkipped() throws IOException {
+    class Skipping extends Stamps {
+      Skipping() {
+        super(SqlDatabase.sqlite(), 1);
+      }
+
+      @Override
+      protected boolean skipsUndecodable(long index) {
+        return true;
+      }
+    }
+    try (var test = TestMachine.start(Codec.STRING, () -> (Stamps) new Skipping())) {
+      test.apply("first");
+      test.restart(() -> new Stamps(SqlDatabase.sqlite(), 2).until(2, new Skipping()));
+      // A command without a payload, and an entry that is no operation at all.
+      for (byte[] entry : List.of(new byte[] {1, 0}, new byte[] {1, 127})) {
+        var skipped = test.node().proposeChecked(CheckedEntry.of(entry));
+        assertThat(test.apply("next")).isEqualTo(1);
+        assertThatThrownBy(() -> skipped.getNow(null).value()).hasMessageContaining("skipped");
+      }
     }
   }
 

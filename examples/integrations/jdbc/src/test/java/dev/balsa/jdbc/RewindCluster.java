@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.contract.MemoryNetwork;
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeOptions;
@@ -39,6 +41,8 @@ final class RewindCluster implements AutoCloseable {
 
   final List<Path> backups = new ArrayList<>();
   final Map<Long, TypedMachine<String, Long>> machines = new TreeMap<>();
+  int running = 3;
+  boolean hasPreset = true;
   int trailingEntries = 10_000;
   int maxFeatureLevel = RaftHost.supportedFeatureLevel();
 
@@ -61,29 +65,44 @@ final class RewindCluster implements AutoCloseable {
     return directory.resolve("machines" + id);
   }
 
-  /** Starts or restarts all members. */
+  /** Starts or restarts the members up to {@link #running}. */
   void start(Supplier<TypedMachine<String, Long>> code) throws IOException {
     close();
-    for (long id = 1; id <= 3; id++) {
-      if (!Wal.isFormatted(log(id))) {
-        Wal.format(log(id), 77, id, new Random(directory.getFileName().hashCode() * 4L + id));
-      }
-      RaftHost host =
-          RaftHost.manualBuilder(() -> nanos)
-              .storage(Wal.open(log(id)))
-              .machineDirectory(databases(id))
-              .transport(network.transport("m" + id))
-              .maxFeatureLevel(maxFeatureLevel)
-              .options(
-                  options ->
-                      options.preset().automaticSkipsPerMinute(0).trailingEntries(trailingEntries))
-              .build();
+    for (long id = 1; id <= running; id++) {
+      RaftHost host = host(id);
       machines.put(id, code.get());
       nodes.put(id, host.group(1, machines.get(id), FOUNDERS));
       host.start();
     }
     until(() -> node(1).status().leader() != 0);
     tick(30);
+  }
+
+  /** Adds member 4 as a learner. It replays the log from its start, unless that is compacted. */
+  void join(TypedMachine<String, Long> machine) throws IOException {
+    RaftHost host = host(4);
+    machines.put(4L, machine);
+    nodes.put(4L, host.join(1, machine, FOUNDERS));
+    host.start();
+    await(leader().changeMembership(MembershipChange.none().addLearner(Member.of(4, "m4"))));
+    tick(30);
+  }
+
+  private RaftHost host(long id) throws IOException {
+    if (!Wal.isFormatted(log(id))) {
+      Wal.format(log(id), 77, id, new Random(directory.getFileName().hashCode() * 4L + id));
+    }
+    return RaftHost.manualBuilder(() -> nanos)
+        .storage(Wal.open(log(id)))
+        .machineDirectory(databases(id))
+        .transport(network.transport("m" + id))
+        .maxFeatureLevel(maxFeatureLevel)
+        .options(
+            options ->
+                (hasPreset ? options.preset() : options)
+                    .automaticSkipsPerMinute(0)
+                    .trailingEntries(trailingEntries))
+        .build();
   }
 
   RaftNode<Applied<Long>> node(long id) {

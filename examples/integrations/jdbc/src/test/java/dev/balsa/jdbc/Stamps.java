@@ -23,15 +23,23 @@ class Stamps extends JdbcMachine<String, Long> implements Timed, Versioned {
 
   /** Without a line for earlier releases. */
   Stamps(SqlDatabase database, int release) {
-    super(database, Codec.STRING, Codec.LONG, TABLE);
+    this(database, release, TABLE);
+  }
+
+  private Stamps(SqlDatabase database, int release, String... schema) {
+    super(database, Codec.STRING, Codec.LONG, schema);
     this.release = release;
   }
 
   /** With the copies of all releases from {@code oldest} on. */
   static Stamps chain(SqlDatabase database, int oldest, int release) {
-    Stamps machine = new Stamps(database, release);
+    return chain(database, oldest, release, TABLE);
+  }
+
+  private static Stamps chain(SqlDatabase database, int oldest, int release, String... schema) {
+    Stamps machine = new Stamps(database, release, schema);
     if (release > oldest) {
-      machine.runUntil(release, chain(database, oldest, release - 1));
+      machine.runUntil(release, chain(database, oldest, release - 1, schema));
     } else if (release > 1) {
       machine.runsFrom(release);
     }
@@ -40,6 +48,12 @@ class Stamps extends JdbcMachine<String, Long> implements Timed, Versioned {
 
   static Stamps chain(int oldest, int release) {
     return chain(SqlDatabase.sqlite(), oldest, release);
+  }
+
+  /** A chain whose schema has a row with a deadline that is due at once. */
+  static Stamps seeded(int oldest, int release) {
+    String seed = "INSERT INTO stamps VALUES ('seed', 0, 0)";
+    return chain(SqlDatabase.sqlite(), oldest, release, TABLE, seed);
   }
 
   Stamps until(int version, JdbcMachine<?, ?> copy) {
@@ -60,6 +74,7 @@ class Stamps extends JdbcMachine<String, Long> implements Timed, Versioned {
   @Override
   protected Long apply(String name, long index) throws Exception {
     Instant due = name.equals("timer") ? now().plusSeconds(10L * release) : null;
+    due = name.equals("overdue") ? now() : due;
     update("INSERT INTO stamps (name, made_by, due) VALUES (?, ?, ?)", name, release, due);
     if (release == 3) {
       update("UPDATE stamps SET extra = 1");

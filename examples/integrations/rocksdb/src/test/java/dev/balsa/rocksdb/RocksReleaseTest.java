@@ -13,6 +13,7 @@ import dev.balsa.raft.service.Timed;
 import dev.balsa.raft.service.Versioned;
 import dev.balsa.raft.simulator.kit.TestMachine;
 import dev.balsa.raft.spi.MachineContext;
+import dev.balsa.raft.spi.MachineControl.CheckedEntry;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -40,6 +41,11 @@ class RocksReleaseTest {
 
     Stamps until(Stamps copy) {
       runUntil(release, copy);
+      return this;
+    }
+
+    Stamps withoutCopy() {
+      runsFrom(release);
       return this;
     }
 
@@ -113,6 +119,31 @@ class RocksReleaseTest {
       assertThat(test.read(Stamps::rows)).containsExactly("a:1", "b:3", "fired:1", "migration:2");
       assertThat(log.text())
           .containsPattern("group 1: the migration to application version 2 took \\d+ ms");
+    }
+  }
+
+  @Test
+  void aNewGroupRunsTheMigrationOfADeletedReleaseInTheOldestCopy() {
+    try (var test =
+        TestMachine.start(Codec.STRING, () -> new Stamps(4).until(new Stamps(3).withoutCopy()))) {
+      assertThat(test.read(Stamps::rows)).containsExactly("migration:3");
+    }
+  }
+
+  @Test
+  void oldRowsAreMigratedOnlyByTheReleaseOfTheMigration() {
+    try (var test = TestMachine.start(Codec.STRING, () -> new Stamps(1))) {
+      test.apply("a");
+      test.restart(() -> new Stamps(3).withoutCopy());
+      assertThatThrownBy(() -> test.raiseVersion(3))
+          .hasMessageContaining("deploy one that has the copy of that release");
+
+      // As if a leader with the copy had logged the raise.
+      byte[] raise = test.node().machineControl().orElseThrow().versionEntry(3);
+      var unused = test.node().proposeChecked(CheckedEntry.of(raise));
+      assertThatThrownBy(() -> test.apply("b")).hasStackTraceContaining("runUntil(3, copy)");
+      test.restart(RocksReleaseTest::chain);
+      assertThat(test.read(Stamps::rows)).contains("a:1", "migration:2");
     }
   }
 

@@ -417,8 +417,16 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
     runnableVersion = Math.max(runnableVersion, runnableVersionOf(oldMachines));
     oldRelease = new OldRelease<>(oldMachines, version, null);
     isMove = wasOnHeap && !staysOnHeap;
-    older = new Rollout.Code<>(() -> (TypedMachine<?, R>) oldMachines.get(), version);
+    older = new Rollout.Code<>(() -> asFounder((TypedMachine<?, R>) oldMachines.get()), version);
     return this;
+  }
+
+  /** Code with {@code runsFrom} replays the whole log, so it must be that of a new group. */
+  private TypedMachine<?, R> asFounder(TypedMachine<?, R> old) {
+    if (runnableVersion > 1) {
+      old.machineControl().orElseThrow().migrationControl().orElseThrow().requireFirstRaise();
+    }
+    return old;
   }
 
   /**

@@ -90,6 +90,9 @@ public interface MigrationControl {
   /** Lets a simulated group begin as one that an earlier release has founded. Before the start. */
   default void limitFirstRaise(int version) {}
 
+  /** Makes {@link #needsFirstRaise} true, for a simulated group's founders. Before the start. */
+  default void requireFirstRaise() {}
+
   /** The command after which {@link #awaitsFirstRaise} also survives a restart. */
   byte[] newGroupEntry();
 

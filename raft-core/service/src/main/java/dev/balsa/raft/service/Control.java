@@ -151,8 +151,9 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
 
   /** Advances the time, and returns the machine's deadline. */
   long applyWithoutTimer(Operation.Time entry) throws Exception {
-    // The members that have the copy may call its onTime here, which the log does not show.
-    if (timeAfter(entry, time) > time && hasLoadedTime && !migrations.awaitsFirstRaise()) {
+    // The members that have the copy may call its onTime here, which the log does not show. An
+    // overdue deadline fires even if the time stays. See hasNoTimerYet for the entries that pass.
+    if (entry.isExact() || (hasLoadedTime && !migrations.awaitsFirstRaise())) {
       var unused = requireRunningCode();
     }
     time = timeAfter(entry, time);
@@ -172,7 +173,11 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
   }
 
   TypedMachine<?, ?> requireRunningCode() throws IOException {
-    TypedMachine<?, ?> code = runningCode();
+    return requireCodeAt(appliedVersion);
+  }
+
+  TypedMachine<?, ?> requireCodeAt(int version) throws IOException {
+    TypedMachine<?, ?> code = machine.ownRelease.at(version);
     // Newer rules would give this member other rows than the entry has given the others.
     if (code == null) {
       machine.skips.failedIndex = 0; // the entry is valid, so the member stops and offers no skip
@@ -180,7 +185,7 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
       throw new IOException(
           "the group uses application version %s here, but %s has the code only from version %s; start it with the copy of the earlier release, by runUntil(%s, copy) in place of runsFrom(%s). This member's data is kept"
               .formatted(
-                  appliedVersion,
+                  version,
                   Objects.requireNonNull(machine.ownRelease.at(oldest)).getClass().getName(),
                   oldest,
                   oldest,
@@ -443,27 +448,28 @@ final class Control implements MachineControl, ReplaySupervisor.Subject {
 
   @Override
   public byte[] timeEntry(long elapsedMillis, long floorMillis) {
-    return timeEntry(elapsedMillis, floorMillis, /* isExact= */ false);
+    return Operation.CODEC.encode(new Operation.Time(elapsedMillis, floorMillis));
   }
 
   @Override
   public byte[] exactTimeEntry(long elapsedMillis, long floorMillis) {
-    return timeEntry(elapsedMillis, floorMillis, /* isExact= */ true);
+    return Operation.CODEC.encode(new Operation.Time(elapsedMillis, floorMillis, true));
   }
 
-  /**
-   * A leader without the code of the group's version lets the time stand still until the raise. No
-   * further deadline then comes due on a member that has that code, and none without it must stop.
-   */
-  private byte[] timeEntry(long elapsedMillis, long floorMillis, boolean isExact) {
-    boolean standsStill =
-        publishedVersion < oldestRunnableVersion()
-            && publishedTime > 0
-            && !migrations.awaitsFirstRaise();
-    return Operation.CODEC.encode(
-        standsStill
-            ? new Operation.Time(0, 0, isExact)
-            : new Operation.Time(elapsedMillis, floorMillis, isExact));
+  @Override
+  public boolean isTimeSuspended() {
+    return publishedVersion < oldestRunnableVersion()
+        && publishedTime > 0
+        && !migrations.awaitsFirstRaise();
+  }
+
+  @Override
+  public boolean hasNoTimerYet() {
+    return publishedVersion < oldestRunnableVersion()
+        || (publishedVersion == 1
+            && publishedDeadline == NO_DEADLINE
+            && migrations.needsFirstRaise()
+            && migrations.isGroupEmpty());
   }
 
   @Override

@@ -101,7 +101,8 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
    * Takes the place of {@link #runUntil} once the copy is deleted, so that an old log or backup
    * never runs with this machine's rules. Below {@code version}, the machine then has no deadline,
    * and a command stops the member with an error that asks for the copy. So does a time entry at
-   * which a member with the copy may have called {@code onTime}. Call it once, in the constructor.
+   * which a member with the copy may have called {@code onTime}, and a method migration of the
+   * deleted release, unless the group is new. Call it once, in the constructor.
    *
    * <p>This machine then supports at least {@code version}, and a new group is raised before its
    * first command.

@@ -204,12 +204,16 @@ final class Replay<R, M extends TypedMachine<?, R>> implements AutoCloseable {
     }
     long now = machine instanceof Timed timed ? timed.now().toEpochMilli() : 0;
     // With an absolute time, an entry means the same after earlier ones are removed.
-    LogEntry kept =
-        kind == Kind.TIME
-            ? new LogEntry(entry.index(), control.exactTimeEntry(0, now), null)
-            : entry;
+    LogEntry kept = kind == Kind.TIME ? new LogEntry(entry.index(), timeEntryAt(now), null) : entry;
     steps.add(new Step(kept, kind, outcome, now, control.version(), deadline <= now));
     return outcome;
+  }
+
+  /** As a leader's entry, it is not exact at a version whose copy has been deleted. */
+  byte[] timeEntryAt(long millis) {
+    return control.version() < control.oldestRunnableVersion()
+        ? control.timeEntry(0, millis)
+        : control.exactTimeEntry(0, millis);
   }
 
   /** Makes the checks that are due after the last entry. No entry may follow. */

@@ -261,15 +261,22 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
       replay.upgradeAt(Long.MAX_VALUE);
     }
     MachineControl founder = replay.upgrade == null ? control : replay.upgrade.control();
+    boolean lacksFirstRelease = control.oldestRunnableVersion() > 1;
+    if (lacksFirstRelease) {
+      replay.append(control.migrationControl().orElseThrow().newGroupEntry());
+    }
     recordSettings(replay, founder);
     if (control.usesTime()) {
-      replay.append(control.exactTimeEntry(0, START_MILLIS));
+      replay.append(replay.timeEntryAt(START_MILLIS));
     }
     // With a deployed version or release, this raise is history, which the user cannot correct.
     if (spec.oldestVersion() == 0 && older == null) {
       raise(replay, version);
     } else if (version > 1) {
       replay.append(founder.versionEntry(version));
+    }
+    if (lacksFirstRelease && control.usesTime() && replay.failure == null) {
+      advance(replay, 0); // the first exact entry
     }
   }
 

@@ -269,6 +269,10 @@ public final class TimeStamper implements GroupPart {
   }
 
   private @Nullable Refusal stamp(QuorumClock known) {
+    if (control.isTimeSuspended()) {
+      isStampWanted = false;
+      return null;
+    }
     if (stampIndex != 0 && known.elapsed() == 0 && known.floor() <= stampFloor) {
       return null;
     }
@@ -276,8 +280,9 @@ public final class TimeStamper implements GroupPart {
     if (levels != null) {
       var unused = levels.appendIfMissing(); // what makes the core refuse it also refuses the time
     }
+    boolean isBeforeRaise = control.hasNoTimerYet();
     byte[] entry =
-        hasExactDeadlines
+        hasExactDeadlines && !isBeforeRaise
             ? control.exactTimeEntry(known.elapsed(), known.floor())
             : control.timeEntry(known.elapsed(), known.floor());
     ProposeResult result = core.proposeUnchecked(List.of(entry));
@@ -286,7 +291,8 @@ public final class TimeStamper implements GroupPart {
       recordedMillis += known.elapsed();
       known.onStamped();
       stampIndex = result.first().index();
-      stampFloor = known.floor();
+      // The first command after the raise needs an exact entry, even in the same millisecond.
+      stampFloor = isBeforeRaise ? Long.MIN_VALUE : known.floor();
       stampTick = group.ticks();
     }
     return result.refusal();
