@@ -87,6 +87,8 @@ final class DrillOperator {
           () -> isNotAlarmed() && world.admin.unfinished.isEmpty() && world.clients.isIdle())) {
         return true;
       }
+      // The drain is planned only once the host is added, which may have been during this wait.
+      hasPlannedCall |= world.operator.hasPlannedCall();
       if (!hasPlannedCall || world.verdict().violation() != null) {
         return false;
       }

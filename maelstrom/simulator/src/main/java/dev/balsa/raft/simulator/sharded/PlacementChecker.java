@@ -36,6 +36,9 @@ final class PlacementChecker {
   /** The copies that the operator has discarded, until they are deleted. */
   final List<UnexpectedReplica> discarded = new ArrayList<>();
 
+  /** The copies that a drill's operator has discarded, until they are deleted. */
+  private final List<UnexpectedReplica> discardedOnAdvice = new ArrayList<>();
+
   private final Verdict verdict;
   private final Marks marks;
   private final Map<Long, Membership> committed = new TreeMap<>();
@@ -92,36 +95,40 @@ final class PlacementChecker {
     return true;
   }
 
-  /** The operator discards this host's replica, which may be among these. */
+  /** A drill's operator discards this host's replica, which may be among these. */
   void onDiscard(long shard, long host, List<UnexpectedReplica> unexpected) {
     for (UnexpectedReplica copy : unexpected) {
       if (copy.shard() == shard && copy.host() == host) {
-        marks.on(Excuse.COPY_DISCARDED);
-        discarded.add(copy);
+        discardedOnAdvice.add(copy);
       }
     }
   }
 
   void onReplicaDeleted(long shard, long host) {
     // A learner that keeps the copy of an interrupted restore can join only once that is discarded.
-    boolean isOfOtherFounding =
-        discarded.removeIf(
-            copy ->
-                copy.shard() == shard
-                    && copy.host() == host
-                    && !copy.founding().equals(of(shard).founding()));
-    discarded.removeIf(copy -> copy.shard() == shard && copy.host() == host);
-    // A learner that a copy has never bound has acknowledged nothing to it.
-    isOfOtherFounding |=
-        of(shard).founding().isCopy()
-            && of(shard).contains(host)
-            && of(shard).member(host).memberId().incarnation() == 0;
+    boolean isOfOtherFounding = takeOtherFounding(discarded, shard, host);
+    // A learner that the shard has never bound has acknowledged nothing to it.
+    boolean isUnbound =
+        of(shard).learners().contains(host) && of(shard).member(host).memberId().incarnation() == 0;
+    if (takeOtherFounding(discardedOnAdvice, shard, host) && isUnbound) {
+      marks.on(Excuse.COPY_DISCARDED);
+      return;
+    }
+    isOfOtherFounding |= of(shard).founding().isCopy() && isUnbound;
     boolean isNeeded = isOfOtherFounding ? of(shard).isVoter(host) : of(shard).contains(host);
     if (!doomed.contains(shard) && isNeeded) {
       violated(
           "host %s deletes its replica of shard %s, which still needs it: %s"
               .formatted(host, shard, describe(of(shard))));
     }
+  }
+
+  /** Removes this host's copy from the list, and returns whether it was of another founding. */
+  private boolean takeOtherFounding(List<UnexpectedReplica> copies, long shard, long host) {
+    List<UnexpectedReplica> own =
+        copies.stream().filter(copy -> copy.shard() == shard && copy.host() == host).toList();
+    copies.removeAll(own);
+    return own.stream().anyMatch(copy -> !copy.founding().equals(of(shard).founding()));
   }
 
   private void violated(String detail) {
