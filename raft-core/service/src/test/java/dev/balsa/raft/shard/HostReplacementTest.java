@@ -9,6 +9,7 @@ import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.backup.RestoreOptions;
 import dev.balsa.raft.diagnosis.Diagnosis;
+import dev.balsa.raft.model.Member;
 import dev.balsa.raft.node.TestCluster;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import dev.balsa.raft.spi.CheckControl.Findings;
@@ -181,9 +182,7 @@ class HostReplacementTest {
     assertOn(1L, 2L, 4L);
   }
 
-  @Test
-  void aRestoreInProgressIsLeftToTheOperator(@TempDir Path root) throws IOException {
-    begin("----");
+  private Backup backUp(Path root) throws IOException {
     Path file = root.resolve("backup.tar");
     try (BackupWriter writer = BackupWriter.to(file)) {
       for (long group : List.of(Shards.CATALOG_GROUP, SHARD)) {
@@ -193,7 +192,63 @@ class HostReplacementTest {
       }
       writer.finish();
     }
-    Backup backup = Backup.open(file);
+    return Backup.open(file);
+  }
+
+  /** Host 4 begins to copy shard 7 to shard 8, which is the step of a division that Balsa sees. */
+  private Backup beginDivision(Path root) throws IOException {
+    begin("------");
+    Backup backup = backUp(root);
+    var unused = hosts.on(4).createFrom(8, Set.of(2L, 4L, 5L), backup, SHARD);
+    hosts.runUntil(() -> cluster().catalog().inventory(8).configuration().isAnnounced());
+    return backup;
+  }
+
+  private void assertServesWithout(long dead, long id) {
+    List<Long> replicas = cluster().catalog().known(id).replicas();
+    assertThat(replicas).hasSize(3).doesNotContain(dead);
+    for (long host : replicas) {
+      assertThat(hosts.await(hosts.on(host).<Long>read(id, leases -> leases.total))).isEqualTo(5);
+      var members = hosts.running.get(host).find(id).orElseThrow().status().membership();
+      assertThat(members.members()).map(Member::id).isEqualTo(replicas).allMatch(members::isVoter);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3, the source", "5, the copy", "2, both shards"})
+  void aHostThatDiesDuringADivisionIsReplaced(long dead, String hostOf, @TempDir Path root)
+      throws IOException {
+    beginDivision(root);
+    kill(dead);
+    assertThat(cluster().catalog().shardsOf(dead)).as("a host of " + hostOf).isEmpty();
+    assertServesWithout(dead, SHARD);
+    assertServesWithout(dead, 8);
+  }
+
+  @Test
+  void aDivisionWhoseCopyingHostDiesIsLeftToTheOperator(@TempDir Path root) throws IOException {
+    Backup backup = beginDivision(root);
+    kill(4);
+    assertThat(cluster().catalog().moving).isEmpty();
+    assertThat(notices()).contains("shards [8] have no quorum, or another operation");
+    assertThat(hosts.await(hosts.on(2).createFrom(8, Set.of(2L, 5L, 6L), backup, SHARD))).isTrue();
+    assertServesWithout(4, 8);
+  }
+
+  @Test
+  void withoutTheSettingAMoveLeavesNoRecordOfItsProgress() {
+    hosts.begin();
+    hosts.await(hosts.on(1).move(SHARD, 3, 4));
+    hosts.assertPlaced(0, List.of(1L, 2L, 4L));
+    for (long id : hosts.running.keySet()) {
+      assertThat(hosts.on(id).cluster.catalog().advanced).isEmpty();
+    }
+  }
+
+  @Test
+  void aRestoreInProgressIsLeftToTheOperator(@TempDir Path root) throws IOException {
+    begin("----");
+    Backup backup = backUp(root);
     RestoreOptions replacing = RestoreOptions.DEFAULTS.replacing();
     var unused = hosts.on(1).restore(SHARD, backup, Set.of(), replacing);
     hosts.runUntil(() -> cluster().catalog().restorerOf(SHARD) != 0);
