@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -76,6 +77,43 @@ class CheckCommandTest {
                 flag,
                 "strong-session-serializable"))
         .isEqualTo(1);
+  }
+
+  /**
+   * Satisfies snapshot isolation only if each pigeon can have a hole of its own. The order of the
+   * two writers of key "p-h" says whether pigeon p sits in hole h.
+   */
+  private static String pigeons(int pigeons, int holes) {
+    StringBuilder calls = new StringBuilder();
+    String call = "{:process %d :type :invoke :f :txn :value [[:w :k%s %d] [:w :%s%2$s 1] %s]}%n";
+    int process = 0;
+    for (int pigeon = 0; pigeon < pigeons; pigeon++) {
+      for (int hole = 0; hole < holes; hole++) {
+        String key = pigeon + "-" + hole;
+        String nextHole = "[:r :b" + pigeon + "-" + (hole + 1) % holes + " nil]";
+        StringBuilder rivals = new StringBuilder();
+        for (int other = 1; other < pigeons; other++) {
+          rivals.append("[:r :a" + (pigeon + other) % pigeons + "-" + hole + " nil]");
+        }
+        calls.append(call.formatted(process++, key, 1, "a", nextHole));
+        calls.append(call.formatted(process++, key, 2, "b", rivals));
+      }
+    }
+    return calls + calls.toString().replace(":invoke", ":ok");
+  }
+
+  @Test
+  @Tag("slow")
+  void aSearchThatGivesUpIsUnknownIfTheModelNeedsIt() throws IOException {
+    String flag = "--consistency-models";
+    assertThat(check(pigeons(5, 5), flag, "snapshot-isolation")).isZero();
+    assertThat(check(pigeons(5, 4), flag, "snapshot-isolation")).isEqualTo(1);
+    assertThat(check(pigeons(13, 12), flag, "snapshot-isolation")).isEqualTo(2);
+    assertThat(out.toString()).contains("5000000 steps did not suffice", "lower --concurrency");
+    assertThat(check(pigeons(13, 12), flag, "read-committed")).isZero();
+    String plain =
+        events("txn [[:r :x nil] [:w :y 1] [:w :z 1]]", "txn [[:r :y nil] [:w :x 1] [:w :z 2]]");
+    assertThat(check(pigeons(13, 12) + plain, flag, "snapshot-isolation")).isEqualTo(1);
   }
 
   @Test

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * What lists and registers have in common: dependencies are gathered, then cycles are looked for.
@@ -31,7 +32,7 @@ abstract class Analysis {
     this.writers = new Writers(history);
   }
 
-  final List<Anomaly> run(Precedence precedence) {
+  final List<Anomaly> run(Precedence precedence, Consumer<Anomaly> undecided) {
     for (Operation<Transaction, Transaction> one : history) {
       if (one.outcome() == Outcome.OK) {
         inspect(one);
@@ -45,7 +46,7 @@ abstract class Analysis {
         history.operations(),
         precedence,
         (before, after) -> time.add(Dependency.realTime(before.id(), after.id())));
-    CycleSearch search = new CycleSearch(history.size(), unorderedWriters());
+    CycleSearch search = new CycleSearch(history.size(), unorderedWriters(), undecided);
     search.withoutTime(certain, inferred);
     search.withTime(certain, inferred, time, inferredFromTime);
     anomalies.addAll(search.found());

@@ -3,6 +3,7 @@ package dev.balsa.raft.checker.txn;
 
 import dev.balsa.raft.checker.History;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * Looks for anomalies in a history of transactions. What is found is wrong for certain; a history
@@ -27,7 +28,18 @@ public final class Anomalies {
   /** Like {@link #ofLists(History)}, with real-time dependencies limited to a precedence. */
   public static List<Anomaly> ofLists(
       History<Transaction, Transaction> history, Precedence precedence) {
-    return new ListAnalysis(history).run(precedence);
+    return ofLists(history, precedence, ignored -> {});
+  }
+
+  /**
+   * Like {@link #ofLists(History, Precedence)}. If the search for an order of writes gives up, the
+   * calling thread passes the anomaly that it could not rule out to {@code undecided}.
+   */
+  public static List<Anomaly> ofLists(
+      History<Transaction, Transaction> history,
+      Precedence precedence,
+      Consumer<Anomaly> undecided) {
+    return new ListAnalysis(history).run(precedence, undecided);
   }
 
   /**
@@ -42,6 +54,17 @@ public final class Anomalies {
   /** Like {@link #ofRegisters(History)}, with real-time dependencies limited to a precedence. */
   public static List<Anomaly> ofRegisters(
       History<Transaction, Transaction> history, Precedence precedence) {
-    return new RegisterAnalysis(history).run(precedence);
+    return ofRegisters(history, precedence, ignored -> {});
+  }
+
+  /**
+   * Like {@link #ofRegisters(History, Precedence)}. If the search for an order of writes gives up,
+   * the calling thread passes the anomaly that it could not rule out to {@code undecided}.
+   */
+  public static List<Anomaly> ofRegisters(
+      History<Transaction, Transaction> history,
+      Precedence precedence,
+      Consumer<Anomaly> undecided) {
+    return new RegisterAnalysis(history).run(precedence, undecided);
   }
 }

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 
 /**
  * Looks for cycles and names them by the kinds of dependencies on them. Of each name it finds one
@@ -43,6 +44,7 @@ final class CycleSearch {
 
   private final int size;
   private final Map<Object, Set<Integer>> unorderedWriters;
+  private final Consumer<Anomaly> undecided;
   private final List<Anomaly> found = new ArrayList<>();
 
   /** The dependencies that rest on real time. */
@@ -53,7 +55,8 @@ final class CycleSearch {
 
   private DependencyGraph graph;
 
-  CycleSearch(int size, Map<Object, Set<Integer>> unorderedWriters) {
+  CycleSearch(int size, Map<Object, Set<Integer>> unorderedWriters, Consumer<Anomaly> undecided) {
+    this.undecided = undecided;
     this.size = size;
     this.unorderedWriters = unorderedWriters;
   }
@@ -101,14 +104,13 @@ final class CycleSearch {
       found.add(Anomaly.of(count(cycle, RW) < 2 ? single : nonadjacent, cycle));
       reported.add(cycle.get(0).from());
     }
-    for (List<SnapshotGraph.Conflict> conflicts : snapshots.unorderable(unorderedWriters)) {
-      found.add(
-          Anomaly.of(
-              nonadjacent,
-              "every order of these writes closes a cycle without adjacent anti-dependencies: "
-                  + conflicts));
-      reported.add(conflicts.get(0).one());
-    }
+    snapshots.orderWrites(
+        unorderedWriters,
+        (transaction, explanation) -> {
+          found.add(Anomaly.of(nonadjacent, explanation));
+          reported.add(transaction);
+        },
+        reason -> undecided.accept(Anomaly.of(nonadjacent, reason)));
   }
 
   private void search(Pattern pattern) {

@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.checker.txn;
 
-import java.util.ArrayDeque;
+import dev.balsa.raft.checker.Verdict;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -25,21 +27,11 @@ import org.jspecify.annotations.NullMarked;
 final class SnapshotGraph {
   private static final EnumSet<Dependency.Kind> ALL = EnumSet.allOf(Dependency.Kind.class);
 
-  /** The search for an order of writes is exponential. Past these limits it reports nothing. */
+  /** The search for an order of writes can be exponential. All components share these steps. */
   private static final long MAX_STEPS = 5_000_000;
 
-  /** Each component still gets these, so that a hard one cannot hide a plain violation. */
-  private static final long MIN_STEPS_PER_COMPONENT = 10_000;
-
-  private static final int MAX_CONFLICTS = 1_000;
-
-  /** Two transactions that write one key, so that one must commit before the other starts. */
-  record Conflict(Object key, int one, int other) {
-    @Override
-    public String toString() {
-      return "T" + one + " and T" + other + " to " + key;
-    }
-  }
+  /** Each component still gets these, so that neither a hard one nor a long history starves it. */
+  private static final long MIN_STEPS_PER_TRANSACTION = 5_000;
 
   private final DependencyGraph split;
 
@@ -47,7 +39,6 @@ final class SnapshotGraph {
   private final int[] component;
 
   private final Set<Integer> skipped = new HashSet<>();
-  private long stepsLeft = MAX_STEPS;
 
   /** Leaves out the components of the {@code reported} transactions. */
   SnapshotGraph(DependencyGraph graph, int size, Set<Integer> reported) {
@@ -89,70 +80,48 @@ final class SnapshotGraph {
   }
 
   /**
-   * The conflicts of each component in which every order of the writers closes a cycle. Call it
-   * after {@link #cycles}. Writers in different components can follow the components' order.
+   * Reports each component in which every order of the writers closes a cycle, with one of its
+   * transactions, and each in which the search gives up. Call it after {@link #cycles}. Writers in
+   * different components can follow the components' order.
    */
-  List<List<Conflict>> unorderable(Map<Object, Set<Integer>> writersByKey) {
-    Map<Integer, List<Conflict>> byComponent = new TreeMap<>();
+  void orderWrites(
+      Map<Object, Set<Integer>> writersByKey,
+      BiConsumer<Integer, String> violated,
+      Consumer<String> undecided) {
+    Map<Integer, List<Integer>> members = new HashMap<>();
+    for (int one = 0; one < component.length; one++) {
+      members.computeIfAbsent(component[one], ignored -> new ArrayList<>()).add(one);
+    }
+    members.entrySet().removeIf(one -> one.getValue().size() < 2 || skipped.contains(one.getKey()));
+    Map<Integer, Map<Object, List<Integer>>> byComponent = new TreeMap<>();
     writersByKey.forEach(
         (key, writers) -> {
-          Map<Integer, List<Integer>> earlier = new HashMap<>();
           for (int writer : writers) {
-            int part = component[writer];
-            List<Integer> others = earlier.computeIfAbsent(part, ignored -> new ArrayList<>());
-            List<Conflict> all = byComponent.computeIfAbsent(part, ignored -> new ArrayList<>());
-            others.stream()
-                .limit(MAX_CONFLICTS - all.size())
-                .forEach(other -> all.add(new Conflict(key, other, writer)));
-            others.add(writer);
+            if (members.containsKey(component[writer])) {
+              byComponent
+                  .computeIfAbsent(component[writer], ignored -> new LinkedHashMap<>())
+                  .computeIfAbsent(key, ignored -> new ArrayList<>())
+                  .add(writer);
+            }
           }
         });
-    byComponent.keySet().removeAll(skipped);
-    return byComponent.values().stream().filter(all -> !canOrder(all)).toList();
-  }
-
-  private boolean canOrder(List<Conflict> all) {
-    stepsLeft = Math.max(stepsLeft, MIN_STEPS_PER_COMPONENT);
-    return canOrder(all, new ArrayList<>());
-  }
-
-  /** Backtracks; {@code chosen} holds the first conflicts, each with its earlier writer first. */
-  private boolean canOrder(List<Conflict> all, List<Conflict> chosen) {
-    if (chosen.size() == all.size() || stepsLeft < 0) {
-      return true;
-    }
-    Conflict next = all.get(chosen.size());
-    for (Conflict order :
-        List.of(next, new Conflict(next.key, /* one= */ next.other, /* other= */ next.one))) {
-      if (!reaches(order.other, order.one, chosen)) {
-        chosen.add(order);
-        if (canOrder(all, chosen)) {
-          return true;
-        }
-        chosen.remove(chosen.size() - 1);
+    long stepsLeft = MAX_STEPS;
+    for (Map.Entry<Integer, Map<Object, List<Integer>>> part : byComponent.entrySet()) {
+      List<Integer> all = members.getOrDefault(part.getKey(), List.of());
+      long steps = Math.max(stepsLeft, MIN_STEPS_PER_TRANSACTION * all.size());
+      WriteOrderSearch search = new WriteOrderSearch(split, all, steps);
+      Verdict verdict = search.run(part.getValue());
+      stepsLeft -= steps - search.stepsLeft();
+      if (verdict == Verdict.VIOLATION) {
+        violated.accept(
+            all.get(0),
+            "every order of these writes closes a cycle without adjacent anti-dependencies: "
+                + search.constrained());
+      } else if (verdict == Verdict.UNDECIDED) {
+        undecided.accept(
+            "%s steps did not suffice to order the writes of %s transactions that depend on T%s"
+                .formatted(steps, all.size(), all.get(0)));
       }
     }
-    return false;
-  }
-
-  private boolean reaches(int from, int to, List<Conflict> chosen) {
-    Set<Integer> visited = new HashSet<>();
-    Deque<Integer> open = new ArrayDeque<>(List.of(2 * from));
-    while (!open.isEmpty()) {
-      int node = open.remove();
-      if (node / 2 == to) {
-        return true;
-      }
-      if (visited.add(node)) {
-        stepsLeft -= split.from(node).size() + chosen.size() + 1L;
-        split.from(node).forEach(one -> open.add(one.to()));
-        for (Conflict order : chosen) {
-          if (order.one == node / 2) {
-            open.add(2 * order.other);
-          }
-        }
-      }
-    }
-    return false;
   }
 }

@@ -14,6 +14,7 @@ import dev.balsa.raft.checker.txn.Precedence;
 import dev.balsa.raft.checker.txn.Transaction;
 import dev.balsa.raft.harness.json.Json;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -114,11 +115,15 @@ final class Transactions implements Workload {
     History<Transaction, Transaction> transactions =
         Translation.of(
             history, Transactions::transaction, (request, answer) -> transaction(answer));
+    Map<Precedence, List<Anomaly>> undecided = new EnumMap<>(Precedence.class);
     Function<Precedence, List<Anomaly>> analysis =
-        precedence ->
-            ofLists
-                ? Anomalies.ofLists(transactions, precedence)
-                : Anomalies.ofRegisters(transactions, precedence);
+        precedence -> {
+          List<Anomaly> open = new ArrayList<>();
+          undecided.put(precedence, open);
+          return ofLists
+              ? Anomalies.ofLists(transactions, precedence, open::add)
+              : Anomalies.ofRegisters(transactions, precedence, open::add);
+        };
     List<Anomaly> anomalies = analysis.apply(Precedence.REAL_TIME);
     Findings findings =
         Findings.of(
@@ -142,6 +147,18 @@ final class Transactions implements Workload {
                   + " name one of those two with --consistency-models")
               .formatted(
                   settings.consistency().weakest(), sufficient, settings.consistency().name());
+      return new Findings(Verdict.UNKNOWN, findings.details().put("failure", reason));
+    }
+    // A search that gave up proves nothing, but it matters only to models that forbid its anomaly.
+    List<String> open = new ArrayList<>(settings.consistency().violations(undecided::get));
+    undecided.get(Precedence.REAL_TIME).stream()
+        .filter(anomaly -> sufficient.forbids(anomaly.kind()))
+        .forEach(anomaly -> open.add(anomaly.toString()));
+    if (findings.verdict() == Verdict.VALID && !open.isEmpty()) {
+      String reason =
+          "the checker cannot rule out "
+              + open.get(0)
+              + "; repeat the run with a lower --concurrency or --max-txn-length";
       return new Findings(Verdict.UNKNOWN, findings.details().put("failure", reason));
     }
     return findings;
