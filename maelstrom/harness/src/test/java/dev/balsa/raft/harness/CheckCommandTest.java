@@ -110,6 +110,7 @@ class CheckCommandTest {
     assertThat(check(pigeons(5, 4), flag, "snapshot-isolation")).isEqualTo(1);
     assertThat(check(pigeons(13, 12), flag, "snapshot-isolation")).isEqualTo(2);
     assertThat(out.toString()).contains("5000000 steps did not suffice", "lower --concurrency");
+    assertThat(check(pigeons(13, 12), flag, "monotonic-atomic-view")).isEqualTo(2);
     assertThat(check(pigeons(13, 12), flag, "read-committed")).isZero();
     String plain =
         events("txn [[:r :x nil] [:w :y 1] [:w :z 1]]", "txn [[:r :y nil] [:w :x 1] [:w :z 2]]");
