@@ -9,6 +9,7 @@ import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.OfflineReplay;
 import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.TypedGroup;
 import dev.balsa.raft.simulator.kit.TestMachine;
 import dev.balsa.raft.spi.MachineControl.CheckedEntry;
 import dev.balsa.raft.wal.LogInspector;
@@ -89,6 +90,17 @@ class EarlierReleaseTest {
       cluster.running = 3;
       cluster.start(() -> Stamps.chain(1, 2));
       assertThat(cluster.await(cluster.group(1).propose("second")).value()).isEqualTo(2);
+    }
+  }
+
+  /** The kit's clock stands still, so both commands come in the millisecond of the raise. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void anOverdueDeadlineFiresBetweenTheFirstCommandsAfterTheRaise(int oldest) {
+    try (var test = start(oldest, 2)) {
+      var unused = TypedGroup.of(test.node(), test.read(machine -> machine)).propose("overdue");
+      assertThat(test.apply("count timers")).isZero();
+      assertThat(test.read(Stamps::rows)).containsExactly("fired by 2:2");
     }
   }
 

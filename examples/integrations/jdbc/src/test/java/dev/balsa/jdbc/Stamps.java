@@ -73,6 +73,9 @@ class Stamps extends JdbcMachine<String, Long> implements Timed, Versioned {
 
   @Override
   protected Long apply(String name, long index) throws Exception {
+    if (name.equals("count timers")) {
+      return query("SELECT COUNT(due) FROM stamps", row -> row.getLong(1)).get(0);
+    }
     Instant due = name.equals("timer") ? now().plusSeconds(10L * release) : null;
     due = name.equals("overdue") ? now() : due;
     update("INSERT INTO stamps (name, made_by, due) VALUES (?, ?, ?)", name, release, due);
