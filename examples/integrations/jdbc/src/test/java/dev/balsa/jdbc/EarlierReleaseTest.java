@@ -10,6 +10,8 @@ import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.OfflineReplay;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedGroup;
+import dev.balsa.raft.shard.ManualShards;
+import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.simulator.kit.TestMachine;
 import dev.balsa.raft.spi.MachineControl.CheckedEntry;
 import dev.balsa.raft.wal.LogInspector;
@@ -19,8 +21,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -209,6 +213,30 @@ class EarlierReleaseTest {
       Stamps added = isSeeded ? Stamps.seeded(2, 2) : Stamps.chain(2, 2);
       cluster.join(added);
       assertThat(added.rows()).isEqualTo(((Stamps) cluster.machines.get(1L)).rows());
+    }
+  }
+
+  /** Only host 3 lacks the copy. It applies the entries from before the shard's first raise. */
+  @Test
+  void aNewShardNeedsNoCopyIfNoneHasHadADeadline() {
+    try (var cluster = new ManualShards(directory)) {
+      List<Shards<String, Long, Stamps>> hosts = new ArrayList<>();
+      for (int oldest : List.of(1, 1, 2)) {
+        hosts.add(
+            cluster.start(
+                hosts.size() + 1,
+                (host, founders) ->
+                    Shards.<String, Long, Stamps>on(
+                            host, Codec.STRING, id -> Stamps.chain(oldest, 2))
+                        .founders(founders)
+                        .supportedVersion(2)
+                        .start()));
+      }
+      cluster.runUntil(() -> hosts.get(0).catalog().status().leader() != 0);
+      cluster.await(hosts.get(0).create(3, Set.of(1L, 2L, 3L)));
+      cluster.await(hosts.get(0).client(3).proposeOnce("new", "new"));
+      assertThat(cluster.await(hosts.get(2).<List<String>>read(3, Stamps::rows)))
+          .containsExactly("new:2");
     }
   }
 
