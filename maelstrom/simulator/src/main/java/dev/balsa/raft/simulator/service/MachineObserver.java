@@ -18,6 +18,9 @@ public abstract class MachineObserver<R> {
   protected final DatabaseFiles files;
   public final long group;
 
+  /** The incarnation of the log for which the database was last opened. */
+  long incarnation;
+
   protected MachineObserver(
       MachineOwner owner, long group, Scheduler scheduler, Trace trace, DatabaseFiles files) {
     this.owner = owner;

@@ -10,7 +10,9 @@ import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.wal.sim.CrashMode;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +25,9 @@ public final class MemberMachine<R> extends MachineObserver<R> {
   private final Machines<R> shared;
   private @Nullable ObservedStateMachine<R> current;
   private @Nullable Path directory;
+
+  /** The highest index that the database of each incarnation has reported as durable. */
+  private final Map<Long, Long> flushed = new TreeMap<>();
 
   MemberMachine(Machines<R> shared, MachineOwner owner, SeededRandom chance) {
     super(owner, Observed.GROUP, shared.scheduler, shared.trace, new DatabaseFiles(chance));
@@ -182,12 +187,15 @@ public final class MemberMachine<R> extends MachineObserver<R> {
 
   @Override
   protected long onOpened(Path data, long index) {
-    onFlushReported(0);
+    // To the checkers, a log that returns is a new directory, but the host brings its database
+    // back.
+    onFlushReported(Math.min(index, flushed.getOrDefault(incarnation, 0L)));
     return files.promised();
   }
 
   @Override
   protected void onFlushReported(long index) {
+    flushed.merge(incarnation, index, Math::max);
     shared.checkers.onFlushed(owner.observed(), index);
   }
 

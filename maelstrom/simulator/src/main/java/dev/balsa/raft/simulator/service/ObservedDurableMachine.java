@@ -61,6 +61,7 @@ final class ObservedDurableMachine<R> extends ObservedStateMachine<R>
       throw e;
     }
     files.onOpening(context.directory());
+    observer.incarnation = context.member().incarnation();
     long promised = observer.onOpened(context.directory(), index);
     onOpened(index, promised, files.lastCrash());
     return index;
