@@ -49,6 +49,7 @@ public enum Excuse {
   ENDS_AFTER_COPY("an undetectable older copy voted, and the operator made no further mistake"),
   COPY_LOSES_WRITES("an undetectable older copy voted, and the group lost or forked writes"),
   COPY_BLOCKS_ORIGINAL("an undetectable older copy voted, and the real disks need an operator"),
+  COPY_INTERRUPTS_REPAIR("an undetectable older copy voted, and its original returned in a repair"),
   COPY_DISPLACES_ORIGINAL(
       "an undetectable older copy voted, and a log with the last copy of a write was set aside");
 

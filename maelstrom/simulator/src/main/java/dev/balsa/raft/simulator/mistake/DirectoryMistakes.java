@@ -26,6 +26,12 @@ public final class DirectoryMistakes {
   /** The volumes that the operator has taken out, by machine. */
   private final Map<Site, TrackedVolume> originals = new LinkedHashMap<>();
 
+  /** The originals that were not returned, because the other volume had taken over. */
+  private final Map<Site, TrackedVolume> withheld = new LinkedHashMap<>();
+
+  /** The groups that had no intact quorum once an outdated original was back. */
+  private final List<Long> stranded = new ArrayList<>();
+
   private DirectoryMistakes(Fleet fleet, SeededRandom chance) {
     this.fleet = fleet;
 
@@ -43,8 +49,10 @@ public final class DirectoryMistakes {
         fleet.marks().on(Excuse.ENDS_AFTER_COPY);
         return null;
       }
-      mistake.accept(new DirectoryMistakes(fleet, chance));
-      fleet.recovery.requireServed("after a mistake, with every real disk back");
+      DirectoryMistakes operator = new DirectoryMistakes(fleet, chance);
+      mistake.accept(operator);
+      fleet.recovery.requireServed(
+          "after a mistake, with every real disk back", operator::returnWithheldDisks);
       return Fault.BY_ITSELF;
     };
   }
@@ -228,13 +236,40 @@ public final class DirectoryMistakes {
           fleet.copies.isOutdated(each.getValue()) && !machine.volume().hasPromisedWhileOutdated;
       if (!hasTakenOver) {
         machine.mount(each.getValue());
+        if (fleet.copies.isOutdated(each.getValue())) {
+          machine.groups.keySet().stream().filter(this::lacksQuorum).forEach(stranded::add);
+        }
       } else if (mayBeOld > 0 && chance.oneIn(2)) {
         mayBeOld--;
         fleet.marks().on(Situation.OLD_DISK_RETURNS);
         machine.mount(each.getValue());
+      } else {
+        withheld.put(machine, each.getValue());
       }
       fleet.pass(chance.between(0, maxPause));
     }
     originals.clear();
+  }
+
+  /** Whether more than a minority of the mounted volumes are outdated, or lack this group. */
+  private boolean lacksQuorum(long group) {
+    return fleet.members().stream()
+            .map(Site::volume)
+            .filter(each -> fleet.copies.isOutdated(each) || !each.foundings.containsKey(group))
+            .count()
+        > fleet.minority();
+  }
+
+  /**
+   * An original that its copy has outdated may return while another member is still being repaired.
+   * The group must then wait for that member's own directory, so the operator returns it too.
+   */
+  private boolean returnWithheldDisks() {
+    if (withheld.isEmpty() || stranded.stream().noneMatch(this::lacksQuorum)) {
+      return false;
+    }
+    fleet.marks().on(Excuse.COPY_INTERRUPTS_REPAIR);
+    withheld.forEach(Site::mount);
+    return true;
   }
 }

@@ -7,6 +7,7 @@ import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.Situation;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -22,22 +23,31 @@ record Recovery(Fleet fleet) {
 
   /** Every member must serve the real founding of each of its groups, and be bound in it. */
   void requireServed(String when) {
-    List<Probe> probes = new ArrayList<>();
-    for (Site machine : fleet.members()) {
-      machine.groups.keySet().forEach(group -> probes.add(new Probe(machine, group)));
-    }
-    if (fleet.await(
-        fleet.timeouts(LIMIT),
-        () -> probes.stream().filter(Probe::advance).count() == probes.size())) {
+    requireServed(when, () -> false);
+  }
+
+  /** If they do not, and {@code remedy} says that the operator has acted, they must serve then. */
+  void requireServed(String when, BooleanSupplier remedy) {
+    if (awaitServed()) {
       return;
     }
     long rolledBack = fleet.copies.rolledBackMembers();
     if (fleet.copies.isForked() || rolledBack > (fleet.options().repair() ? fleet.minority() : 0)) {
       fleet.marks().on(Excuse.COPY_BLOCKS_ORIGINAL);
-    } else {
+    } else if (!remedy.getAsBoolean() || !awaitServed()) {
       fleet.violated(
           Property.LIVENESS, "not every member serves the data " + when + ":" + picture());
     }
+  }
+
+  private boolean awaitServed() {
+    List<Probe> probes = new ArrayList<>();
+    for (Site machine : fleet.members()) {
+      machine.groups.keySet().forEach(group -> probes.add(new Probe(machine, group)));
+    }
+    return fleet.await(
+        fleet.timeouts(LIMIT),
+        () -> probes.stream().filter(Probe::advance).count() == probes.size());
   }
 
   /** A write and then a read at one replica, repeated until both have succeeded. */
