@@ -17,6 +17,7 @@ class RareSchedulesTest {
     "unknown peers connect before the first election, idle-connections, 6527930365694, 5",
     "an old log returns and gets its database back, repair-5, 3342857233442, 60",
     "a drill begins long before a planned drain, dead-host-drills, 6527930369207, 30",
+    "an outdated original returns during a repair, operator, 3342857234616, 60",
     "the operator discards the copy of a failed restore, shard-drills, 6527930366895, 10"
   })
   void passes(String schedule, String profile, long seed, int seconds) {
