@@ -9,6 +9,7 @@ import dev.balsa.jdbc.JdbcMachine;
 import dev.balsa.jdbc.SqlDatabase;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Migration;
+import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.Timed;
 import dev.balsa.raft.service.Versioned;
 import dev.balsa.raft.simulator.Faults;
@@ -172,6 +173,51 @@ class SimulatedCopyTest {
 
     assertThatThrownBy(simulation::checkWithoutFaults)
         .hasMessageContainingAll("no such column", "invariants always run the new code");
+  }
+
+  @Test
+  void aRejectedFirstCommandChangesNoStateAfterTheCopyIsDeleted() {
+    class Cleaned extends First {
+      Cleaned() {
+        super(Codec.LONG);
+        runsFrom(2);
+      }
+
+      @Override
+      protected Long apply(Long id, long index) {
+        if (id < 7) {
+          throw RejectedException.of("low", "the id is too low");
+        }
+        return super.apply(id, index);
+      }
+    }
+
+    assertThat(simulation(Cleaned::new).fromVersion(2).checkWithoutFaults().warnings()).isEmpty();
+  }
+
+  @Test
+  void aForgottenSecondFreezeIsAWarning() {
+    class Third extends First implements Versioned {
+      Third() {
+        runUntil(2, new First());
+      }
+
+      @Override
+      public int supportedVersion() {
+        return 3;
+      }
+    }
+    String warning = "version 3 has only a copy of version 1";
+    var simulation =
+        Simulation.of(Third::new, Codec.LONG, chance -> chance.between(1, 8)).fromVersion(1);
+
+    assertThat(simulation.checkWithoutFaults().warnings())
+        .singleElement()
+        .asString()
+        .contains(warning, "If a release with version 2 is deployed");
+    assertThatThrownBy(simulation.failOnWarnings()::checkWithoutFaults)
+        .hasMessageStartingWith(warning);
+    assertThat(simulation.allow(warning).checkWithoutFaults().warnings()).isEmpty();
   }
 
   @Test

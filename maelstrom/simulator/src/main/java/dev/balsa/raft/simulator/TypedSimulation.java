@@ -10,6 +10,7 @@ import dev.balsa.raft.simulator.cluster.Rollout;
 import dev.balsa.raft.simulator.derive.DerivedGenerator;
 import dev.balsa.raft.simulator.derive.Replacements;
 import dev.balsa.raft.simulator.lint.CallScan;
+import dev.balsa.raft.simulator.lint.CopyScan;
 import dev.balsa.raft.simulator.lint.SinceScan;
 import dev.balsa.raft.simulator.lint.Warning;
 import dev.balsa.raft.simulator.lint.Warnings;
@@ -357,6 +358,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
    *   <li>A type of command is always rejected, or no command changes the state.
    *   <li>A migration rebuilds a table, and loses a column's values or an index.
    *   <li>A record's {@code @Since} is above the machine's supported version.
+   *   <li>The machine is more than one version above the copy that it passes to {@code runUntil}.
    *   <li>All seeds pass, but the search on the machine alone fails. That is always a failure with
    *       an {@link #invariant} or derived values, or if the machine throws and the generator has
    *       no state of its own.
@@ -631,6 +633,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
     M machine = machines.get();
     CallScan.scan(machine, warnings);
     SinceScan.scan(machine.machineControl().orElseThrow(), derivedCodecs, warnings);
+    CopyScan.scan(machine.machineControl().orElseThrow(), warnings);
     Reference.close(machine);
   }
 

@@ -179,11 +179,7 @@ final class Replay<R, M extends TypedMachine<?, R>> implements AutoCloseable {
     long deadline = control.deadlineMillis();
     Outcome outcome = null;
     try {
-      // A database's description includes the session rows, which a command with a key changes.
-      RejectionCheck before =
-          kind == Kind.COMMAND && (isOnHeap() || entry.isPlain())
-              ? new RejectionCheck(machine)
-              : null;
+      RejectionCheck before = kind == Kind.COMMAND ? new RejectionCheck(machine) : null;
       outcome = reference.apply(entry.index(), entry.bytes());
       reference.reportWarnings(this::onWarning);
       if (before != null && outcome.kind() == Outcome.Kind.REJECTION) {
