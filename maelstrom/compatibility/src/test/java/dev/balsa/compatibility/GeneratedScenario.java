@@ -3,7 +3,6 @@ package dev.balsa.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.compatibility.programs.GeneratedServer;
 import dev.balsa.examples.kv.e2e.Cluster;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,9 +12,7 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.ArrayList;
 import java.util.List;
-import javax.tools.ToolProvider;
 
 /**
  * Two members of the service that the release's SQLite archetype generates. Its sources are stored
@@ -23,13 +20,9 @@ import javax.tools.ToolProvider;
  * uses the write buffer, a member is killed while the buffer holds answered commands.
  */
 final class GeneratedScenario implements Scenario {
-  private static final String TEMPLATES = "examples/archetype/sqlite/src/test/";
-  private static final List<String> SOURCES = List.of("SampleApi.java", "SampleMachine.java");
-  private static final String SCHEMA = "db/migration/V1__tables.sql";
-
   private final Build release;
   private final Path home;
-  private final Path project;
+  private final GeneratedProject project;
   private final List<ServiceMember> members;
   private final ServiceMember first;
   private final Answers answers;
@@ -37,7 +30,7 @@ final class GeneratedScenario implements Scenario {
   GeneratedScenario(Build release, Path home, List<String> addresses) throws IOException {
     this.release = release;
     this.home = home;
-    project = home.resolve(GeneratedServer.PROJECT);
+    project = new GeneratedProject(release, home);
     members = ServiceMember.cluster(home, addresses);
     first = members.get(0);
     answers = new Answers(home.resolve("answers.txt"));
@@ -46,10 +39,7 @@ final class GeneratedScenario implements Scenario {
   @Override
   public void fill(Build writer, int round) throws IOException, SQLException {
     if (round == 1) {
-      for (String source : SOURCES) {
-        copyTemplate("java/dev/balsa/examples/sample/", source);
-      }
-      copyTemplate("resources/", SCHEMA);
+      project.generate("", "");
     }
     startAll(writer);
     String item = "item-" + round;
@@ -113,14 +103,6 @@ final class GeneratedScenario implements Scenario {
     }
   }
 
-  private void copyTemplate(String folder, String name) throws IOException {
-    Path file = project.resolve(name);
-    Files.createDirectories(file.getParent());
-    String template = release.commit() + ":" + TEMPLATES + folder + name;
-    Process git = new ProcessBuilder("git", "show", template).redirectOutput(file.toFile()).start();
-    assertThat(git.onExit().join().exitValue()).as("git show %s", template).isZero();
-  }
-
   @Override
   public void verify(Build reader, int round) throws IOException, SQLException {
     if (round == 1) {
@@ -138,24 +120,7 @@ final class GeneratedScenario implements Scenario {
 
   private void startAll(Build build) throws IOException {
     close();
-    String jars = build.classPath("jdbc", "server");
-    List<String> javac = new ArrayList<>(List.of("-proc:none", "-cp", jars, "-d", "" + project));
-    SOURCES.forEach(source -> javac.add(project.resolve(source).toString()));
-    assertThat(
-            ToolProvider.getSystemJavaCompiler()
-                .run(null, null, null, javac.toArray(String[]::new)))
-        .as("javac against %s", build)
-        .isZero();
-    for (ServiceMember member : members) {
-      member.start(
-          build,
-          GeneratedServer.class,
-          () ->
-              ProgramJvm.command(
-                  jars, List.of(Build.testClasses()), GeneratedServer.class.getName()),
-          member.arguments());
-    }
-    members.forEach(member -> ShardService.await(member, "level", "" + release.featureLevel()));
+    project.startAll(build, members);
   }
 
   @Override

@@ -27,7 +27,8 @@ enum StoredData {
   SERVER(Build.RELEASE_7E802C14, ServerScenario.class),
   CONVERTED(Build.RELEASE_339CF3B4, ConvertedScenario.class),
   DIVIDED(Build.RELEASE_9A140618, DividedScenario.class),
-  GENERATED(Build.RELEASE_310E9850, GeneratedScenario.class);
+  GENERATED(Build.RELEASE_310E9850, GeneratedScenario.class),
+  FROZEN(Build.RELEASE_FFD1AF3B, FrozenScenario.class);
 
   /**
    * Files that name paths, such as text logs, compiled classes, and the native library that the
@@ -78,6 +79,7 @@ enum StoredData {
       case SERVER -> new ServerScenario(release, home, ports.addresses(2));
       case CONVERTED -> new ConvertedScenario(release, home, ports.addresses(2));
       case GENERATED -> new GeneratedScenario(release, home, ports.addresses(2));
+      case FROZEN -> new FrozenScenario(release, home, ports.addresses(2));
       case DIVIDED -> new DividedScenario(release, home, ports.addresses(2));
     };
   }

@@ -26,6 +26,9 @@ public final class GeneratedServer {
   /** The folder of the project's classes and resources. */
   public static final String PROJECT = "project";
 
+  /** Where a project with Maven's layout has its resources. */
+  public static final String RESOURCES = "src/main/resources";
+
   private static final String PACKAGE = "dev.balsa.examples.sample.";
 
   private final ClassLoader project;
@@ -44,7 +47,8 @@ public final class GeneratedServer {
   /** Answers the requests of the input, until it ends. */
   @SuppressWarnings("unchecked") // the project's types are not known here
   public static void run(String[] arguments, InputStream in, PrintStream out) throws Exception {
-    URL[] classes = {Path.of(arguments[1]).resolveSibling(PROJECT).toUri().toURL()};
+    Path folder = Path.of(arguments[1]).resolveSibling(PROJECT);
+    URL[] classes = {folder.toUri().toURL(), folder.resolve(RESOURCES).toUri().toURL()};
     try (URLClassLoader project = new URLClassLoader(classes)) {
       var protocol =
           (Protocol<Object, Object, Object, Object>)
@@ -76,6 +80,11 @@ public final class GeneratedServer {
       return switch (words[0]) {
         case "groups" -> group.node().host().storedGroups();
         case "level" -> group.node().status().membership().featureLevel();
+        case "version" -> group.node().applicationVersion();
+        case "raise" -> {
+          group.node().raiseApplicationVersion(Integer.parseInt(words[1])).join();
+          yield "ok";
+        }
         case "snapshot" -> group.node().takeSnapshot().join();
         case "call" -> call(words[1], newRecord(words[2], words[3], Long.valueOf(words[4])));
         case "ask" -> read(newRecord(words[1], words[2]));

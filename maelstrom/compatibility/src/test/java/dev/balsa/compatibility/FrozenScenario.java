@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.compatibility;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.compatibility.programs.GeneratedServer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Two members of a generated service whose code carries frozen copies of its two earlier versions,
+ * made by the release's {@code Releases.java}. The code supports version 3, and the group is at
+ * version 2.
+ *
+ * <p>Version N multiplies each restocked quantity by N, so an answer shows which code has run.
+ */
+final class FrozenScenario implements Scenario {
+  private static final String SOURCES = "src/main/java/" + GeneratedProject.PACKAGE;
+
+  private final GeneratedProject project;
+  private final List<ServiceMember> members;
+  private final ServiceMember first;
+  private final Answers answers;
+
+  FrozenScenario(Build release, Path home, List<String> addresses) throws IOException {
+    project = new GeneratedProject(release, home);
+    members = ServiceMember.cluster(home, addresses);
+    first = members.get(0);
+    answers = new Answers(home.resolve("answers.txt"));
+  }
+
+  @Override
+  public void fill(Build writer, int round) throws IOException {
+    if (round == 1) {
+      project.generate(SOURCES, GeneratedServer.RESOURCES);
+      startAll(writer);
+      restock("original", 1);
+      freezeAndEdit(1);
+      startAll(writer);
+      restock("first-copy", 1);
+      raiseTo(2);
+      restock("raised", 2);
+      freezeAndEdit(2);
+    }
+    startAll(writer);
+    restock("second-copy-" + round, 2);
+    close();
+  }
+
+  /** Freezes this version, and then writes the next one's rule and SQL file. */
+  private void freezeAndEdit(int version) throws IOException {
+    close();
+    Path tool = project.folder().resolve("Releases.java");
+    project.copyTemplate("java/" + GeneratedProject.PACKAGE + "Releases.java", tool);
+    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    Process freeze =
+        new ProcessBuilder(java, tool.toString(), "freeze", "" + version)
+            .directory(project.folder().toFile())
+            .redirectErrorStream(true)
+            .start();
+    String output = new String(freeze.getInputStream().readAllBytes(), UTF_8);
+    assertThat(freeze.onExit().join().exitValue()).as("freeze printed %s", output).isZero();
+    Files.delete(tool);
+
+    int next = version + 1;
+    Path machine = project.folder().resolve(SOURCES + "SampleMachine.java");
+    Files.writeString(
+        machine,
+        Files.readString(machine)
+            .replaceFirst("(onHand\\(\\) \\+ quantity).*;", "$1 * " + next + ";"));
+    Path migrations = project.folder().resolve(GeneratedServer.RESOURCES).resolve("db/migration");
+    Files.writeString(
+        migrations.resolve("V%d__add_note.sql".formatted(next)),
+        "ALTER TABLE stock ADD COLUMN note_%d TEXT;\n".formatted(next));
+  }
+
+  private void restock(String item, int expectedVersion) {
+    int onHand = 10 * expectedVersion;
+    // Stored first, so that it is checked first. A repeated call would restore a lost command.
+    answers.put("on-hand " + item, "" + onHand);
+    answers.record(
+        first, "call %1$s Restock %1$s 10".formatted(item), ".*onHand=%d,.*".formatted(onHand));
+  }
+
+  private void raiseTo(int version) {
+    ShardService.order(first, "raise " + version);
+    members.forEach(member -> ShardService.await(member, "version", "" + version));
+  }
+
+  @Override
+  public void verify(Build reader, int round) throws IOException {
+    startAll(reader);
+    members.forEach(answers::verify);
+    members.forEach(member -> assertThat(member.call("version")).isEqualTo("2"));
+  }
+
+  @Override
+  public void finishUpgrade() {
+    checkRaise();
+  }
+
+  @Override
+  public void finishRollback() {
+    checkRaise();
+  }
+
+  /** The copy runs until the raise, and the newest code after it. */
+  private void checkRaise() {
+    restock("before-the-raise", 2);
+    raiseTo(3);
+    restock("after-the-raise", 3);
+    members.forEach(answers::verify);
+  }
+
+  private void startAll(Build build) throws IOException {
+    close();
+    project.startAll(build, members);
+  }
+
+  @Override
+  public void close() {
+    members.forEach(ServiceMember::kill);
+  }
+}
