@@ -70,6 +70,35 @@ class LeaderTermTest {
   }
 
   @Test
+  void aLeaderWhoseStateIsDiscardedBeforeItHasCaughtUpIsNotReady() {
+    TestCluster repairing = new TestCluster(3, 1, options -> options.repair(true));
+    TestMember first = repairing.leader();
+    repairing.tick(50);
+    TestMember next = repairing.other(first);
+    next.held.add("apply");
+    repairing.tickUntilDone(first.node().propose(command("answered")));
+    first.node().transferLeadership(next.id);
+    repairing.tick(3);
+    // It stays the leader while no peer can take over.
+    repairing.network.intercept(
+        (message, deliver) -> {
+          if (!(message instanceof TimeoutNow)) {
+            deliver.run();
+          }
+        });
+    next.node().replaceState();
+    repairing.tickUntil(() -> next.node().condition().has(ReplicaCondition.Limit.DISCARDED));
+
+    next.held.clear();
+    repairing.settle();
+
+    assertThat(next.leads(1)).isTrue();
+    assertThat(next.machine().commands()).isEmpty();
+    assertThat(next.leaderEvents).isEmpty();
+    assertThat(next.node().readyTerm()).isZero();
+  }
+
+  @Test
   void lostPrecedesTerminationOnClose() {
     cluster.cutOff(leader.id);
     CompletableFuture<List<String>> seen =

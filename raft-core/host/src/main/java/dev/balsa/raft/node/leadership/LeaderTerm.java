@@ -130,8 +130,9 @@ public final class LeaderTerm implements GroupPart {
   }
 
   private void callReady(long term) {
-    // The callback may read the state machine.
-    if (!commit.getAsBoolean()) {
+    // The callback may read the state machine. Behind a raised fence that has dropped its batches,
+    // and it is replaced only after this member has stepped down.
+    if (!commit.getAsBoolean() || group.health().stateFence().isRaised()) {
       return;
     }
     synchronized (this) {
