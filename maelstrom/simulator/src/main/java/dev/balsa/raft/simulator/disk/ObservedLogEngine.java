@@ -35,8 +35,8 @@ public final class ObservedLogEngine implements LogEngine, Watch.Storage {
   /** By group: its latest run. */
   private final Map<Long, Watch> watches = new LinkedHashMap<>();
 
-  /** Those with a write that has not ended. */
-  private final List<Watch> writing = new ArrayList<>();
+  /** The logs with a write that has not ended. */
+  private final List<Observed> writing = new ArrayList<>();
 
   /** Of the group whose log is read back at the start; null if there is none. */
   private Observed member;
@@ -264,7 +264,7 @@ public final class ObservedLogEngine implements LogEngine, Watch.Storage {
   }
 
   private void onVouched(List<GroupWrite> writes) {
-    writing.forEach(watch -> watch.observed().onWritten());
+    writing.forEach(Observed::onWritten);
     writing.clear();
     for (GroupWrite write : writes) {
       if (write.persist().mustSync() && watch(write.group()) != null) {
@@ -279,7 +279,12 @@ public final class ObservedLogEngine implements LogEngine, Watch.Storage {
       disk.writeCheck(write.group()).run();
       Watch watch = watch(write.group());
       if (watch != null && watch.onWrite(write.persist())) {
-        writing.add(watch);
+        writing.add(watch.observed());
+      } else if (logs().containsKey(write.group())) {
+        // A restore writes to the log of a group that has not run in this process.
+        Observed stored = logs().get(write.group());
+        stored.onWriting(write.persist());
+        writing.add(stored);
       }
     }
   }

@@ -202,7 +202,7 @@ public final class Watch {
     check(each -> each.onSend(observed, message));
   }
 
-  /** Returns false if the core has not started; it will then find this write in its log. */
+  /** Returns false if the core has not started, and so has no log to note this write in. */
   public boolean onWrite(Persist persist) {
     if (observed == null) {
       return false;
