@@ -40,7 +40,8 @@ class StoppedGroupWriteTest {
             service::describeState);
     var world = new Deployment<>(SeededRandom.ofSeed(1), Set.of(), release, release, null);
     SimulatedDisk disk = world.member(1).disk();
-    try (LogEngine wal = disk.open(world.bootstrap(), files -> files, (task, nanos) -> task.run())) {
+    try (LogEngine wal =
+        disk.open(world.bootstrap(), files -> files, (task, nanos) -> task.run())) {
       SnapshotMetadata empty = SnapshotMetadata.bootstrap(Membership.NONE);
       wal.bootstrap(SHARD, empty);
       ObservedLogEngine storage = new ObservedLogEngine(wal, world.groups(), disk);

@@ -66,6 +66,30 @@ class TimeCheckerTest {
   }
 
   @Test
+  void aFollowersJumpAddsToTheTimeThatAQuorumHadMovedAhead() {
+    wasAhead(1, 600_000);
+    wasAhead(2, 200_000);
+    assertThat(checkAhead(200_000)).isEmpty();
+    assertThat(checkAhead(207_000)).isPresent();
+
+    checker.onReplicaJumped(3, 7_000);
+
+    assertThat(checkAhead(210_000)).contains("the time is 210000 ms ahead");
+    assertThat(checkAhead(207_000)).isEmpty();
+  }
+
+  @Test
+  void aFollowersJumpExcusesNothingWithoutASecondClockThatIsAsFarAhead() {
+    wasAhead(1, 200_000);
+    wasAhead(2, 200_000);
+    assertThat(checkAhead(200_000)).isEmpty();
+
+    checker.onReplicaJumped(3, 7_000);
+
+    assertThat(checkAhead(207_000)).isPresent();
+  }
+
+  @Test
   void aMinorityExcusesNothing() {
     wasAhead(1, 600_000);
     wasAhead(4, 600_000);
