@@ -6,6 +6,7 @@ import dev.balsa.remote.proto.RecoveryReport;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.NullMarked;
@@ -41,6 +42,14 @@ final class Plans {
               .toList();
     }
     return plans;
+  }
+
+  /** The plan's first warning, which says what the source lacks, if the source has a problem. */
+  static Optional<String> lossOfFaultySource(RecoveryReport plan) {
+    boolean hasProblem =
+        plan.getReplicasList().stream()
+            .anyMatch(each -> each.getHost() == plan.getSource() && !each.getProblem().isEmpty());
+    return plan.getWarningsList().stream().filter(any -> hasProblem).findFirst();
   }
 
   /** Hosts up to 9230b7e9 send only the text. */

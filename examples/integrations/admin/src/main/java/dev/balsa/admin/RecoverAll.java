@@ -199,7 +199,7 @@ final class RecoverAll {
           plan.getSource(),
           List.copyOf(plan.getVotersList()),
           List.copyOf(plan.getUnreachableList()),
-          null);
+          Plans.lossOfFaultySource(plan).orElse(null));
     }
     left.forEach(
         (id, why) ->

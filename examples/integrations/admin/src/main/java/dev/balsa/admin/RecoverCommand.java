@@ -28,7 +28,8 @@ final class RecoverCommand extends PlacementCommands.OnShardOrCatalog {
   @Option(
       names = "--from",
       paramLabel = "HOST",
-      description = "The replica to continue from; by default the furthest.")
+      description =
+          "The replica to continue from; by default the furthest. A replica counts up to its first corrupt entry.")
   private long from;
 
   @Option(
@@ -59,6 +60,7 @@ final class RecoverCommand extends PlacementCommands.OnShardOrCatalog {
         "recovers " + what + ", and confirms that the unreachable hosts are stopped")) {
       calls.onAnyUntimed(stub -> stub.recover(plan));
       tool.terminal.done("recovered " + what + "; its voters are hosts " + plan.getVotersList());
+      Plans.lossOfFaultySource(plan).ifPresent(tool.terminal::warn);
       tool.terminal.warn("run 'status' for the next step");
     }
     return 0;

@@ -311,8 +311,8 @@ public final class RaftHost implements AutoCloseable {
    * recovery. Changes nothing, and takes up to a request timeout. Some group must run on this host,
    * but not that one. For a shard, use {@code Shards.planRecovery}.
    *
-   * <p>Fails with {@link RefusedException} if the group has a quorum, or no running and intact
-   * replica at feature level 3.
+   * <p>Fails with {@link RefusedException} if the group has a quorum, or no running replica with a
+   * state at feature level 3. A source with a corrupt entry counts up to the entry before it.
    *
    * @param source the host whose replica to continue from; 0 for the furthest
    */

@@ -147,11 +147,13 @@ final class GroupView {
       if (recover.action() == Action.RECOVER_FROM && !mustBeNamed) {
         recover = new Step(Action.RECOVER, recover.groups(), List.of(), 0, "");
       }
-      return new Step[] {
-        lastResort(
-            recover,
-            "acknowledged writes that the furthest remaining replica lacks are lost; missing hosts must be stopped first")
-      };
+      String loss =
+          hosts(ReplicaReport::needsEntry).isEmpty()
+              ? "acknowledged writes that the furthest remaining replica lacks are lost; missing hosts must be stopped first"
+              : "a corrupt entry that no remaining replica has intact is dropped with all later ones, even if they were acknowledged; missing hosts must be stopped first";
+      return Stream.concat(
+              stepsBeforeRecovery(source, recover), Stream.of(lastResort(recover, loss)))
+          .toArray(Step[]::new);
     }
     if (shard != null && !service.hasCatalogLeader) {
       return new Step[0]; // The catalog may not know where the shard is now.
@@ -171,6 +173,18 @@ final class GroupView {
       lastResort(
           step(Action.DELETE_SHARD, List.of()), "only without a backup: all its data is lost")
     };
+  }
+
+  /** Without these steps, a recovery would be refused, or would pass over the furthest log. */
+  private Stream<Step> stepsBeforeRecovery(ReplicaReport source, Step recover) {
+    if (!recover.isCommand()) {
+      return Stream.of();
+    } else if (source.has(REPLICA_FAILED)) {
+      Action restart = shard == null ? Action.RESTART_HOSTS : Action.RESTART_REPLICA;
+      return Stream.of(step(restart, List.of(source.host())));
+    }
+    List<Long> old = hosts(ReplicaReport::needsUpgradeToRecover);
+    return old.isEmpty() ? Stream.of() : Stream.of(step(Action.UPGRADE_HOSTS, old));
   }
 
   /**
@@ -233,7 +247,9 @@ final class GroupView {
     if (replica == null) {
       return !service.reports.containsKey(host) && !service.isDown(host);
     }
-    return replica.isOff() ? !hasOtherDirectory(replica) : replica.isIntact() && !isEmptied(host);
+    return replica.isOff()
+        ? !hasOtherDirectory(replica)
+        : replica.isIntact() && !replica.needsEntry() && !isEmptied(host);
   }
 
   boolean isEmptied(long host) {

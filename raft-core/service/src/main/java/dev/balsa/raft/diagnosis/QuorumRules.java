@@ -71,7 +71,8 @@ record QuorumRules(ServiceRules service, GroupView group) {
             .toList();
     ReplicaReport blocked = group.furthest(each -> each.has(REPAIR_BLOCKED));
     if (!down.isEmpty()) {
-      group.add(NO_QUORUM, down, "", group.step(Action.START_HOSTS, down), group.lastResorts());
+      Step start = group.step(Action.START_HOSTS, down);
+      group.add(NO_QUORUM, down, describeMissingEntry(), start, group.lastResorts());
     } else if (group.shard != null && !service.hasCatalogLeader) {
       return true; // Hosts start their replicas when they have the catalog.
     } else if (group.hasLeader() || (group.shard != null && group.shard.isIn(Phase.CREATING))) {
@@ -89,12 +90,27 @@ record QuorumRules(ServiceRules service, GroupView group) {
     } else if (!emptied.isEmpty()) {
       group.add(
           EMPTIED_HOSTS, emptied, "", group.step(Action.MOUNT_DATA, emptied), group.lastResorts());
-    } else if (blocked != null && group.lastResorts().length > 0) {
+    } else if (blocked != null && group.lastResorts().length > 0 && !mayStillGetEntry()) {
       List<Long> on = group.hosts(each -> each.has(REPAIR_BLOCKED));
       group.add(REPAIR_BLOCKED, on, blocked.detail(REPAIR_BLOCKED), group.lastResorts()[0]);
     } else {
       return false;
     }
     return true;
+  }
+
+  private String describeMissingEntry() {
+    ReplicaReport waiting = group.furthest(ReplicaReport::needsEntry);
+    return waiting == null
+        ? ""
+        : "host %s waits for every voter: %s"
+            .formatted(waiting.host(), waiting.detail(REPAIR_BLOCKED));
+  }
+
+  /** Whether a member that is absent or cut off may have an intact copy of a corrupt entry. */
+  private boolean mayStillGetEntry() {
+    return !group.hosts(ReplicaReport::needsEntry).isEmpty()
+        && !(group.hosts(each -> !each.isOff()).containsAll(group.members())
+            && group.cutOff().isEmpty());
   }
 }

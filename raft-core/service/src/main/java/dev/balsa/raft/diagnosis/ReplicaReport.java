@@ -52,6 +52,12 @@ record ReplicaReport(
   /** A finding beside {@link ProblemKind#STATE_UNENCODABLE}: a higher feature level helps. */
   static final String NEEDS_LEVEL = "state-needs-level";
 
+  /**
+   * A finding beside each {@link ProblemKind#REPAIR_BLOCKED}: "true" if the replica cannot apply a
+   * corrupt entry, and otherwise "false". Releases up to ffd1af3b omit it.
+   */
+  static final String NEEDS_ENTRY = "repair-needs-entry";
+
   private static final int MAX_DETAIL_LENGTH = 200;
 
   static ReplicaReport of(RaftNode<?> node, boolean isShard) {
@@ -165,7 +171,17 @@ record ReplicaReport(
       found.add(ProblemKind.REPAIR_BLOCKED, isBlocked && !hasMore, finding);
       found.add(ProblemKind.REPAIRING, !isBlocked, finding);
     }
+    if (found.byName.containsKey(ProblemKind.REPAIR_BLOCKED.toString())) {
+      boolean needsEntry = node.repairs().stream().anyMatch(each -> blocksApply(each, status));
+      found.byName.put(NEEDS_ENTRY, Boolean.toString(needsEntry));
+    }
     return found.byName;
+  }
+
+  private static boolean blocksApply(RepairStatus repair, Status status) {
+    return repair.kind() == RepairStatus.Kind.ENTRIES
+        && repair.phase() == RepairStatus.Phase.BLOCKED
+        && repair.missing().stream().anyMatch(range -> range.last() > status.appliedIndex());
   }
 
   /** What follows the finding is advice from one host's point of view. */
@@ -197,6 +213,19 @@ record ReplicaReport(
 
   String detail(ProblemKind kind) {
     return findings.getOrDefault(kind.toString(), "");
+  }
+
+  /** Whether it waits for a corrupt entry that no peer supplies, and so helps no election. */
+  boolean needsEntry() {
+    return Boolean.parseBoolean(findings.get(NEEDS_ENTRY));
+  }
+
+  /** Whether it seems to wait for a corrupt entry, in a release that cannot recover from that. */
+  boolean needsUpgradeToRecover() {
+    return has(ProblemKind.REPAIR_BLOCKED)
+        && isIntact
+        && hasState
+        && !findings.containsKey(NEEDS_ENTRY);
   }
 
   OldCopy asCopy() {

@@ -120,8 +120,12 @@ record ReplicaRules(ServiceRules service, GroupView group) {
                 ? group.recoverFrom(group.latest)
                 : group.step(Action.EMPTY_HOSTS, host);
         String loss = "writes that only host " + each.host() + " has are lost";
-        Step[] otherwise =
-            group.hasLeader() ? new Step[] {group.lastResort(giveUp, loss)} : group.lastResorts();
+        // Beside a leader, a recovery is refused unless the replica has stopped voting.
+        Step withLeader =
+            service.isSharded() && each.isIntact()
+                ? group.step(Action.CONNECT_HOSTS, host)
+                : group.lastResort(giveUp, loss);
+        Step[] otherwise = group.hasLeader() ? new Step[] {withLeader} : group.lastResorts();
         group.add(
             REPAIR_BLOCKED,
             host,

@@ -37,6 +37,14 @@ class OneGroupDrillsTest {
           site.empty(2);
           site.empty(3);
         }),
+    AN_ENTRY_IS_CORRUPT_ON_BOTH_HOSTS_THAT_HAVE_IT(
+        false,
+        site -> {
+          site.kill(3);
+          site.write(3);
+          corruptLastButOneEntry(site, 1, 2);
+        }),
+    AN_ENTRY_IS_CORRUPT_ON_ALL_HOSTS(false, site -> corruptLastButOneEntry(site, 1, 2, 3)),
     NETWORK_FAILS(true, OneGroupSite::cutAllLinks),
     DISKS_FILL_UP(
         true,
@@ -103,6 +111,13 @@ class OneGroupDrillsTest {
   @Tag("slow")
   void aHostReturnsDuringTheRemedy(Trouble trouble) {
     interrupt(trouble, OneGroupSite::start);
+  }
+
+  private static void corruptLastButOneEntry(OneGroupSite site, long... on) {
+    long index = site.cluster.leader().status().last().index() - 1;
+    site.kill(1, 2, 3);
+    site.corrupt(index, on);
+    site.start(1, 2, 3);
   }
 
   private static void interrupt(Trouble trouble, ObjLongConsumer<OneGroupSite> second) {

@@ -139,6 +139,11 @@ final class OneGroupSite {
     }
   }
 
+  /** Corrupts this entry on the disks of these stopped hosts. */
+  void corrupt(long index, long... ids) {
+    LongStream.of(ids).forEach(id -> cluster.member(id).disk.corrupt(1, index));
+  }
+
   void cutAllLinks() {
     cluster.all().forEach(one -> cluster.all().forEach(two -> cluster.network.cut(one.id, two.id)));
   }

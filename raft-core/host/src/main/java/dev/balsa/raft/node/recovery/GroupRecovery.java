@@ -6,6 +6,8 @@ import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.RepairStatus.Kind;
+import dev.balsa.raft.node.RepairStatus.Phase;
 import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.raft.node.ReplicaCondition.Use;
 import dev.balsa.raft.node.check.OddReplicas;
@@ -21,7 +23,9 @@ import dev.balsa.raft.node.snapshot.GroupSnapshots;
 import dev.balsa.raft.node.snapshot.SnapshotCopy;
 import dev.balsa.raft.spi.SnapshotStore;
 import java.io.IOException;
+import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,6 +37,8 @@ import org.slf4j.LoggerFactory;
  * log records that this is due, so it continues after a crash. A superseded replica with its state
  * in memory sets the copy aside before it fetches the new founding's state. A database is kept by
  * its installation instead.
+ *
+ * <p>A source with a corrupt entry applies the entries before it, so its snapshot ends there.
  *
  * <p><b>Threads.</b> The loop's; the snapshot worker makes the copy.
  */
@@ -89,7 +95,32 @@ public final class GroupRecovery implements GroupPart {
 
   /** Whether this replica takes part in the elections of its founding. */
   public boolean votes() {
-    return !core.isAbstaining() && successor().isNone();
+    return !core.isAbstaining() && successor().isNone() && !isStuckAtCorruptEntry();
+  }
+
+  /**
+   * Such a replica cannot lead, and refuses its vote to a log that lacks the entry. While a peer
+   * may still supply the entry it counts as a voter, or a recovery could drop what a repair keeps.
+   */
+  private boolean isStuckAtCorruptEntry() {
+    return core.firstCorruptIndex() != 0
+        && !core.isRefounding()
+        && context.repairs.of(group.id()).stream()
+            .anyMatch(each -> each.kind() == Kind.ENTRIES && each.phase() == Phase.BLOCKED);
+  }
+
+  /** The entry before the first corrupt one, if a recovery can continue from there; else null. */
+  @Nullable EntryId lastBeforeCorrupt() {
+    long corrupt = core.firstCorruptIndex();
+    return corrupt == 0 || !mayBeCutShort()
+        ? null
+        : new EntryId(core.termOf(corrupt - 1), corrupt - 1);
+  }
+
+  private boolean mayBeCutShort() {
+    return core.isRefounding()
+        ? core.isRefoundingBeforeCorrupt()
+        : successor().isNone() && databaseIndex() == 0;
   }
 
   /** Why this replica cannot be the source; empty if it can. */
@@ -98,7 +129,7 @@ public final class GroupRecovery implements GroupPart {
       return "its directory is out of date";
     } else if (core.isAbstaining() && !core.hasLostEntries()) {
       return "it replaces a lost replica, and has not caught up";
-    } else if (core.firstCorruptIndex() != 0) {
+    } else if (core.firstCorruptIndex() != 0 && !mayBeCutShort()) {
       return "entry " + core.firstCorruptIndex() + " is corrupt";
     }
     return hasState() || databaseIndex() > 0
@@ -136,11 +167,13 @@ public final class GroupRecovery implements GroupPart {
 
   /** Makes this replica the source of a new founding. */
   public void begin(Membership next, long term) {
+    long corrupt = core.firstCorruptIndex();
     LOG.warn(
-        "member {}: group {}: recovering from this replica, whose log ends at {}; the group continues at index {}",
+        "member {}: group {}: recovering from this replica, whose log ends at {}{}; the group continues at index {}",
         context.identity.member(),
         group.id(),
         status().last(),
+        corrupt == 0 ? "" : ", without the corrupt entry " + corrupt + " and all later ones",
         next.founding().index());
     wake.run();
     core.beginRefounding(next, term);
@@ -200,9 +233,10 @@ public final class GroupRecovery implements GroupPart {
     if (core.isRefounding()) {
       EntryId first = new EntryId(status.last().term(), status.membership().founding().index());
       SnapshotMetadata founding = new SnapshotMetadata(first, status.membership().at(first));
+      EntryId kept = Objects.requireNonNullElse(lastBeforeCorrupt(), status.last());
       if (databaseIndex() > 0) {
         copyDatabase(founding);
-      } else if (hasSnapshotAt(status.last().index(), status)) {
+      } else if (hasSnapshotAt(kept.index(), status)) {
         copy(index, founding, false, () -> core.finishRefounding(founding));
       }
     } else if (!problem().isEmpty()

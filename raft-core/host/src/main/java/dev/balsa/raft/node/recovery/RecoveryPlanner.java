@@ -59,8 +59,11 @@ record RecoveryPlanner(
     List<ReplicaReport> related =
         current.stream().filter(each -> each.founding().id() == source.founding().id()).toList();
     // Beside a quorum, only the operator can choose between histories that contradict each other.
+    // A corrupt entry is no contradiction: the quorum repairs it.
     boolean isChosen =
-        from != 0 && (foundingsOf(related) > 1 || !related.stream().allMatch(ReplicaReport::votes));
+        from != 0
+            && (foundingsOf(related) > 1
+                || related.stream().anyMatch(each -> !each.votes() && !each.isCorrupt()));
     if (!isChosen && (hasQuorum(source) || related.stream().anyMatch(this::isLed))) {
       // Writes that it acknowledged from now on would be lost.
       // The balsa-admin of 9230b7e9 recognizes this refusal by its first four words.
@@ -97,9 +100,9 @@ record RecoveryPlanner(
 
   private ReplicaReport source(long from) {
     return reports.values().stream()
-        .filter(
-            each ->
-                from == 0 ? each.problem().isEmpty() : each.host().id() == from && each.isUsable())
+        .filter(ReplicaReport::isUsable)
+        .filter(each -> from == 0 ? !each.mustBeNamed() : each.host().id() == from)
+        .sorted(Comparator.comparing(ReplicaReport::isCorrupt)) // an intact replica wins a tie
         .reduce((best, next) -> next.isFurtherThan(best) ? next : best)
         .orElseThrow(
             () ->
@@ -118,7 +121,12 @@ record RecoveryPlanner(
         .map(
             each ->
                 new RecoveryPlan.Replica(
-                    each.host().id(), each.founding(), each.last(), each.commit(), each.problem()))
+                    each.host().id(),
+                    each.founding(),
+                    each.last(),
+                    each.commit(),
+                    each.problem(),
+                    each.isCorrupt() ? each.highestIndex() - each.last().index() : 0))
         .toList();
   }
 
@@ -242,7 +250,7 @@ record RecoveryPlanner(
             .filter(id -> !plan.voters().contains(id) && !isRival(id, source))
             .toArray();
     return new Membership.Branch(
-        new EntryId(source.last().term(), Math.max(source.last().index(), source.commit())),
+        new EntryId(source.last().term(), source.keptIndex()),
         IdSet.of(absent),
         LongStream.of(absent).map(bootEpochs).boxed().toList());
   }

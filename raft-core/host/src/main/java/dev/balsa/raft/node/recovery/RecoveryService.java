@@ -79,6 +79,11 @@ public final class RecoveryService {
           .array();
     }
 
+    /** An older host takes the commit index of a corrupt source for that of its database. */
+    boolean endsAtLast() {
+      return next.branch().equals(Membership.Branch.NONE) || next.branch().last().equals(last);
+    }
+
     static Order decode(byte[] bytes) {
       ByteBuffer in = ByteBuffer.wrap(bytes);
       return new Order(
@@ -337,6 +342,7 @@ public final class RecoveryService {
     if (order != null
         && now.last().equals(order.last())
         && now.isUsable()
+        && (!now.isCorrupt() || order.endsAtLast())
         && order.term() > now.term()
         && order.next().founding().supersedes(now.founding())
         && order.next().founding().index() - 1 > now.highestIndex()

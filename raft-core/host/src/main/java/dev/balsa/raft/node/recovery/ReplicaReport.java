@@ -24,12 +24,15 @@ import org.jspecify.annotations.Nullable;
  * What a host answers about its replica of a group that may be recovered. The encoding is in
  * docs/6-internals/wire-format.md.
  *
+ * @param last the last entry of its log; the one before the corrupt entry if {@code isCorrupt}
  * @param highestIndex the highest index that it has heard of, in any founding
  * @param leader 0 if it knows none
  * @param isHalted whether its only problem is a halt
  * @param isImpaired whether its disk is full or stalled, or its state machine is stopped or far
  *     behind
- * @param problem why it is not chosen as the source; empty if it can be
+ * @param isCorrupt whether a corrupt entry follows {@code last}, and it can be the source up to
+ *     there. Its log then ends at {@code highestIndex}. Releases up to ffd1af3b never report that
+ * @param problem why it is not chosen as the source, or else its corrupt entry; empty if neither
  */
 @NullMarked
 record ReplicaReport(
@@ -44,6 +47,7 @@ record ReplicaReport(
     boolean votes,
     boolean isHalted,
     boolean isImpaired,
+    boolean isCorrupt,
     String problem) {
   /** Other hosts recognize this text, so it is part of the protocol. */
   private static final String ODD = "its state is odd, and it is the source only if you name it";
@@ -67,13 +71,17 @@ record ReplicaReport(
       problem = "its log does not name it as a member";
     }
     boolean isHalted = problem.isEmpty() && replica.isHalted();
+    EntryId beforeCorrupt = problem.isEmpty() ? replica.lastBeforeCorrupt() : null;
     if (problem.isEmpty() && replica.isOdd()) {
       problem = ODD;
+    } else if (beforeCorrupt != null) {
+      // With this text, an older host does not take the replica for an intact source.
+      problem = "entry " + (beforeCorrupt.index() + 1) + " is corrupt";
     }
     return new ReplicaReport(
         status.self(),
         members,
-        status.last(),
+        beforeCorrupt == null ? status.last() : beforeCorrupt,
         status.hardState().term(),
         commit,
         highest,
@@ -82,6 +90,7 @@ record ReplicaReport(
         replica.votes(),
         isHalted,
         replica.isImpaired(),
+        beforeCorrupt != null,
         isHalted ? "it is halted, and is the source only if you name it" : problem);
   }
 
@@ -117,17 +126,28 @@ record ReplicaReport(
         false,
         false,
         false,
+        false,
         problem);
   }
 
   /** Whether the operator can name it as the source. */
   boolean isUsable() {
-    return problem.isEmpty() || isHalted || problem.equals(ODD);
+    return problem.isEmpty() || isCorrupt || mustBeNamed();
+  }
+
+  /** Whether only the operator may choose it as the source. */
+  boolean mustBeNamed() {
+    return isHalted || problem.equals(ODD);
+  }
+
+  /** The last index that a recovery from it keeps. Its database may be ahead of its log. */
+  long keptIndex() {
+    return isCorrupt ? last.index() : Math.max(commit, last.index());
   }
 
   /** Why the group cannot rely on this replica; empty if it can. */
   String healthProblem() {
-    if (isHalted || problem.equals(ODD)) {
+    if (mustBeNamed()) {
       return isHalted ? "it is halted" : "its state is odd";
     } else if (!problem.isEmpty() && !problem.startsWith(OLD_LEVEL)) {
       return problem;
@@ -141,8 +161,8 @@ record ReplicaReport(
 
   /** Whether it has more than the other. A database that is ahead of its log has no term. */
   boolean isFurtherThan(ReplicaReport other) {
-    return (commit > last.index() || other.commit > other.last.index())
-        ? Math.max(commit, last.index()) > Math.max(other.commit, other.last.index())
+    return (keptIndex() > last.index() || other.keptIndex() > other.last.index())
+        ? keptIndex() > other.keptIndex()
         : !other.last.isAtLeast(last);
   }
 
@@ -156,7 +176,8 @@ record ReplicaReport(
     ByteBuffer out = ByteBuffer.allocate(6 * Long.BYTES + 2 + text.length + configuration.length);
     LongStream.of(last.term(), last.index(), term, commit, highestIndex, leader)
         .forEach(out::putLong);
-    out.put((byte) ((runs ? 1 : 0) | (votes ? 2 : 0) | (isHalted ? 4 : 0) | (isImpaired ? 8 : 0)));
+    int flags = (runs ? 1 : 0) | (votes ? 2 : 0) | (isHalted ? 4 : 0) | (isImpaired ? 8 : 0);
+    out.put((byte) (flags | (isCorrupt ? 16 : 0)));
     return out.put((byte) text.length).put(text).put(configuration).array();
   }
 
@@ -184,6 +205,7 @@ record ReplicaReport(
         (flags & 2) != 0,
         (flags & 4) != 0,
         (flags & 8) != 0,
+        (flags & 16) != 0,
         problem);
   }
 

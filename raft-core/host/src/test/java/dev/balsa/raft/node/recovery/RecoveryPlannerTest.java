@@ -40,7 +40,7 @@ class RecoveryPlannerTest {
     reports.put(
         id,
         new ReplicaReport(
-            host, JOINT, new EntryId(1, 9), 1, 9, 9, leader, true, true, false, false, ""));
+            host, JOINT, new EntryId(1, 9), 1, 9, 9, leader, true, true, false, false, false, ""));
   }
 
   private RecoveryPlan planWithoutCheckQuorum() {
