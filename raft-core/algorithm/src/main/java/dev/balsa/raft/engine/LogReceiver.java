@@ -50,6 +50,11 @@ final class LogReceiver {
     }
   }
 
+  /** Whether the host is fetching a snapshot. */
+  boolean isFetching() {
+    return wanted != null;
+  }
+
   void onAppendEntries(AppendEntries append) {
     if (!isFromLeader(append)) {
       return;

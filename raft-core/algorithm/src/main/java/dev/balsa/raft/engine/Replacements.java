@@ -56,6 +56,8 @@ public final class Replacements {
 
   private long highestTerm;
 
+  private boolean hasResumed;
+
   Replacements(Raft raft) {
     this.raft = raft;
   }
@@ -66,6 +68,7 @@ public final class Replacements {
     copy.state = state;
     copy.empty = empty;
     copy.highestTerm = highestTerm;
+    copy.hasResumed = hasResumed;
     return copy;
   }
 
@@ -74,6 +77,7 @@ public final class Replacements {
     sink.put(state);
     sink.put(empty);
     sink.put(highestTerm);
+    sink.put(hasResumed);
   }
 
   /** See {@link dev.balsa.raft.RawNode#enableReplacement}. */
@@ -105,7 +109,13 @@ public final class Replacements {
       trace.on(new TraceEvent.Resumed(term));
     }
     state = State.INTACT;
+    hasResumed = true;
     raft.elections().becomeFollower(Math.max(term, raft.term()), 0);
+  }
+
+  /** Whether this member has resumed after a comparison of the voters' logs. */
+  boolean hasResumed() {
+    return hasResumed;
   }
 
   /** Whether this member must not campaign. */

@@ -50,6 +50,7 @@ interface MessageState {
             sink.put(request.lastLog());
             sink.put(request.commit());
             sink.put(request.leadershipTransfer());
+            sink.put(request.droppedUpTo());
           };
       case REQUEST_VOTE_RESPONSE ->
           (message, sink) -> {
