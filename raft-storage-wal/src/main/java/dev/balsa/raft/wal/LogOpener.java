@@ -2,14 +2,19 @@
 package dev.balsa.raft.wal;
 
 import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.spi.DirectoryState;
 import dev.balsa.raft.spi.LogIdentity;
+import dev.balsa.raft.spi.StateLostException;
 import dev.balsa.raft.spi.StorageFinding;
+import dev.balsa.raft.wal.format.CorruptionErrors;
+import dev.balsa.raft.wal.format.Damage;
 import dev.balsa.raft.wal.format.SegmentHeader;
 import dev.balsa.raft.wal.log.GroupLog;
 import dev.balsa.raft.wal.recovery.Recovery;
 import dev.balsa.raft.wal.recovery.Salvage;
 import dev.balsa.raft.wal.recovery.SegmentChain;
 import dev.balsa.raft.wal.recovery.TailShrinker;
+import dev.balsa.raft.wal.recovery.TornWrite;
 import dev.balsa.raft.wal.segment.DataDirectory;
 import dev.balsa.raft.wal.segment.Segment;
 import dev.balsa.raft.wal.snapshot.SnapshotName;
@@ -17,10 +22,19 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Formats a directory, and fills a new {@link Wal} from one: strictly, or else with repair. */
 @NullMarked
 final class LogOpener {
+  private static final Logger LOG = LoggerFactory.getLogger(LogOpener.class);
+
+  private static final String TORN_WRITE_REMEDY =
+      "Nothing was changed. Only the last write is broken, as after a power cut. Start with repair"
+          + " on, which drops it only if no voter has an intact copy. Or discard it here with"
+          + " WalConfig.withDiscardTornWrite(true), which can lose entries if it was acknowledged";
+
   private LogOpener() {}
 
   /** Formats with a given incarnation, for a directory that was started this often before. */
@@ -70,19 +84,69 @@ final class LogOpener {
   /** A rehearsal does not empty corrupt segments: it would hold their entries in memory. */
   static Wal open(WalConfig config, @Nullable LogIdentity expected, boolean emptiesCorrupt)
       throws IOException {
+    return open(config, expected, emptiesCorrupt, false);
+  }
+
+  /** Opens for a host, which keeps {@link DirectoryState#withdrawnGroups} out of elections. */
+  static Wal openForHost(WalConfig config, boolean emptiesCorrupt) throws IOException {
+    return open(config, null, emptiesCorrupt, true);
+  }
+
+  private static Wal open(
+      WalConfig config, @Nullable LogIdentity expected, boolean emptiesCorrupt, boolean isForHost)
+      throws IOException {
     config.requireConsistent();
     if (!Wal.isFormatted(config)) {
       throw new WalException(
           "there is no log in " + config.directory() + ". Format it first, or correct the path");
     }
-    Wal wal = new Wal(config, DataDirectory.lock(config));
+    AutoCloseable lock = DataDirectory.lock(config);
+    boolean opened = false;
+    try {
+      Wal wal;
+      try {
+        wal = openLocked(config, lock, expected, emptiesCorrupt);
+      } catch (StateLostException | WalException e) {
+        discardTornWriteOrThrow(config, expected, isForHost, e);
+        wal = openLocked(config, lock, expected, emptiesCorrupt);
+        wal.hasDiscardedWrite = true;
+      }
+      opened = true;
+      return wal;
+    } finally {
+      if (!opened) {
+        DataDirectory.unlock(lock);
+      }
+    }
+  }
+
+  private static void discardTornWriteOrThrow(
+      WalConfig config, @Nullable LogIdentity expected, boolean isForHost, IOException refusal)
+      throws IOException {
+    boolean isDamage = !(refusal instanceof WalException strict) || strict.isDamage();
+    TornWrite write = isDamage ? TornWrite.find(config) : null;
+    TornWriteDiscard plan = write == null ? null : TornWriteDiscard.plan(config, write, expected);
+    if (plan == null || (config.repair() && !plan.isSafe(isForHost))) {
+      throw refusal;
+    } else if (config.repair()) {
+      plan.withdrawAndDiscard();
+    } else if (config.discardTornWrite()) {
+      plan.discard();
+    } else {
+      throw CorruptionErrors.withRemedy(Damage.reason(refusal), TORN_WRITE_REMEDY, refusal);
+    }
+  }
+
+  private static Wal openLocked(
+      WalConfig config, AutoCloseable lock, @Nullable LogIdentity expected, boolean emptiesCorrupt)
+      throws IOException {
+    Wal wal = new Wal(config, lock);
     boolean opened = false;
     try {
       if (!recoverAll(wal, expected, true)) {
-        // The lock passes to the new instance.
         wal.closeFiles();
         long trimmed = wal.trimmedBytes;
-        wal = new Wal(config, wal.lock);
+        wal = new Wal(config, lock);
         wal.trimmedBytes = trimmed;
         recoverAll(wal, expected, false);
       }
@@ -95,9 +159,10 @@ final class LogOpener {
       wal.closeFiles();
       List<StorageFinding> repaired = wal.drainFindings();
       long trimmed = wal.trimmedBytes;
-      wal = new Wal(config, wal.lock);
+      wal = new Wal(config, lock);
       wal.trimmedBytes = trimmed;
       repaired.forEach(wal.segments.findings()::add);
+      keepTornWrite(config);
       salvage(wal, e, expected);
       if (emptiesCorrupt) {
         emptyCorruptSegments(wal);
@@ -106,7 +171,27 @@ final class LogOpener {
       return wal;
     } finally {
       if (!opened) {
-        wal.release();
+        wal.closeFiles();
+      }
+    }
+  }
+
+  /** Before the start writes anything else: afterwards, no start could see that it was the last. */
+  private static void keepTornWrite(WalConfig config) throws IOException {
+    TornWrite write = TornWrite.find(config);
+    if (write == null) {
+      return;
+    }
+    // On a full disk, this frees the space for the file.
+    DataDirectory.removeLeftovers(config);
+    try {
+      write.keep();
+      LOG.warn("{}; its bytes are kept in {}", write, write.file());
+    } catch (IOException e) {
+      // A peer's copy can still repair it. Nothing is dropped whose bytes are not kept.
+      LOG.warn("{}; it counts as corrupt, because it cannot be kept: {}", write, e.toString());
+      if (config.fileSystem().exists(write.file())) {
+        config.fileSystem().delete(write.file());
       }
     }
   }

@@ -84,7 +84,7 @@ final class LogReplacement {
     }
     Wal wal;
     try {
-      wal = Wal.open(config);
+      wal = LogOpener.openForHost(config, true);
     } catch (StateLostException e) {
       // A sole voter rules a replacement out, but must not keep the other groups from resuming.
       StateFile replacement = hasGroupThatMayResume(e) ? null : plan(e, stored);

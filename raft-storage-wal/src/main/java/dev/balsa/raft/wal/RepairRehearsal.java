@@ -8,28 +8,44 @@ import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.StateLostException;
 import dev.balsa.raft.wal.inspect.RepairForecast;
 import dev.balsa.raft.wal.inspect.RepairForecast.Outcome;
+import dev.balsa.raft.wal.recovery.TornWrite;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /** Forecasts a start with repair on, by running it over files whose changes are forgotten. */
 @NullMarked
 final class RepairRehearsal {
+  private static final String MARKED =
+      "; its commands are fetched from a peer, or dropped if no voter has an intact copy";
+  private static final String DISCARDED = "; it is discarded";
+  private static final String COMPARES =
+      ", and the member votes again once it has compared its log with its peers'";
+
   private RepairRehearsal() {}
 
   static RepairForecast run(WalConfig rehearsal) throws IOException {
     List<String> needed = new ArrayList<>();
-    try (Wal wal = LogOpener.open(rehearsal.withRepair(true), null, false)) {
+    TornWrite write = TornWrite.find(rehearsal);
+    String torn = write == null ? "" : write + ", and nothing in it is missing";
+    try (Wal wal = LogOpener.openForHost(rehearsal.withRepair(true), false)) {
       DirectoryState state = wal.directoryState();
       if (state.refusal() != null) {
         String lost = "the directory lacks writes that it acknowledged (" + state.finding() + ")";
         return new RepairForecast(Outcome.STATE_LOST, List.of(lost));
       }
+      if (wal.hasDiscardedWrite) {
+        torn = write + (state.withdrawnGroups().isEmpty() ? DISCARDED : DISCARDED + COMPARES);
+      }
       for (long group : wal.storedGroups()) {
-        List<EntryId> corrupt = wal.corruptEntries(group);
+        List<EntryId> corrupt = new ArrayList<>(wal.corruptEntries(group));
+        if (corrupt.removeAll(Set.copyOf(wal.tornEntries(group)))) {
+          torn = (write == null ? "a write before an earlier start is incomplete" : write) + MARKED;
+        }
         if (!corrupt.isEmpty()) {
           needed.add(
               "group "
@@ -53,7 +69,7 @@ final class RepairRehearsal {
     } catch (WalException e) {
       return new RepairForecast(Outcome.STOPS, List.of(String.valueOf(e.getMessage())));
     }
-    return new RepairForecast(needed.isEmpty() ? Outcome.OPENS : Outcome.NEEDS_PEERS, needed);
+    return new RepairForecast(needed.isEmpty() ? Outcome.OPENS : Outcome.NEEDS_PEERS, needed, torn);
   }
 
   private static @Nullable String problemOf(SnapshotStore store, long group, EntryId id)

@@ -53,6 +53,7 @@ public final class WalConfig {
   private final int diskFactor;
   private final int diskSegments;
   private final boolean repair;
+  private final boolean discardTornWrite;
 
   /** The settings while they are being changed. */
   private static final class Draft {
@@ -69,6 +70,7 @@ public final class WalConfig {
     private int diskFactor = DEFAULT_DISK_FACTOR;
     private int diskSegments = DEFAULT_DISK_SEGMENTS;
     private boolean repair;
+    private boolean discardTornWrite;
 
     Draft(Path directory, FileSystem fileSystem) {
       this.directory = Objects.requireNonNull(directory, "directory");
@@ -90,6 +92,7 @@ public final class WalConfig {
     diskFactor = draft.diskFactor;
     diskSegments = draft.diskSegments;
     repair = draft.repair;
+    discardTornWrite = draft.discardTornWrite;
     require(
         SegmentHeader.isSector(sectorBytes),
         "sectorBytes",
@@ -117,6 +120,7 @@ public final class WalConfig {
     draft.diskFactor = diskFactor;
     draft.diskSegments = diskSegments;
     draft.repair = repair;
+    draft.discardTornWrite = discardTornWrite;
     change.accept(draft);
     return new WalConfig(draft);
   }
@@ -252,6 +256,24 @@ public final class WalConfig {
   /** See {@link #withRepair}. */
   public boolean repair() {
     return repair;
+  }
+
+  /**
+   * Whether a log with repair off discards a last write that is in doubt, instead of refusing to
+   * open; false by default. Such a write has its end on disk, is broken before that, and is not
+   * covered by the {@linkplain Wal#recordDurableEnd recorded end}. Its bytes are kept in a file.
+   *
+   * <p>After a power cut, the write was never acknowledged. But if it was synced and then became
+   * corrupt, this member forgets entries or a vote that others rely on, and a committed entry can
+   * be lost. Repair avoids that by asking the other voters, and ignores this option.
+   */
+  public WalConfig withDiscardTornWrite(boolean enabled) {
+    return with(draft -> draft.discardTornWrite = enabled);
+  }
+
+  /** See {@link #withDiscardTornWrite}. */
+  public boolean discardTornWrite() {
+    return discardTornWrite;
   }
 
   public Path directory() {

@@ -36,7 +36,7 @@ record WalDirectory(WalConfig config, RandomGenerator random) implements LogDire
         config
             .withFileSystem(new RehearsalFileSystem(config.fileSystem()))
             .withSpareExecutor(task -> {});
-    try (Wal wal = LogOpener.open(rehearsal, null, false)) {
+    try (Wal wal = LogOpener.openForHost(rehearsal, false)) {
       return Contents.of(wal);
     }
   }

@@ -230,6 +230,9 @@ public final class HostMetrics {
   /** Corrupt entries replaced by intact copies. */
   public final Counter entriesRepaired;
 
+  /** Last writes that a crash left incomplete, and that were dropped; once for each group. */
+  public final Counter tornWritesDropped;
+
   /** Bytes verified by the background scrub. */
   public final Counter bytesScrubbed;
 
@@ -372,6 +375,7 @@ public final class HostMetrics {
     corruptionsFound = new Counter(meters.corruptionsFound);
     repairsCompleted = new Counter(meters.repairsCompleted);
     entriesRepaired = new Counter(meters.entriesRepaired);
+    tornWritesDropped = new Counter(meters.tornWritesDropped);
     bytesScrubbed = new Counter(meters.bytesScrubbed);
     stateChecks = new Counter(meters.stateChecks);
     stateCheckWarnings = new Counter(meters.stateCheckWarnings);

@@ -69,6 +69,10 @@ public interface LogDirectory {
    * entry's identity is uncertain, {@code open} either sets the log aside and returns an empty
    * {@linkplain DirectoryState#isReplacement replacement}, or throws. The default returns this
    * directory, which then fails on corruption as before.
+   *
+   * <p>A broken last write may be taken for one that a crash left unfinished. Its commands are then
+   * {@linkplain LogEngine#tornEntries torn}, or it is discarded and the groups that have other
+   * members are {@linkplain DirectoryState#withdrawnGroups withdrawn}.
    */
   default LogDirectory withRepair() {
     return this;

@@ -38,7 +38,12 @@ public final class CorruptionErrors {
 
   /** The same, with {@link Damage#REMEDY} after the finding. */
   public static WalException withRemedy(String finding, @Nullable Throwable cause) {
-    return create(finding, ". " + Damage.REMEDY, cause);
+    return withRemedy(finding, Damage.REMEDY, cause);
+  }
+
+  /** The same with another remedy. */
+  public static WalException withRemedy(String finding, String remedy, @Nullable Throwable cause) {
+    return create(finding, ". " + remedy, cause);
   }
 
   private static WalException create(String finding, String advice, @Nullable Throwable cause) {

@@ -21,9 +21,16 @@ public final class RepairForecast {
 
   private final Outcome outcome;
   private final List<String> details;
+  private final String tornWrite;
 
   /** Copies the list. */
   public RepairForecast(Outcome outcome, List<String> details) {
+    this(outcome, details, "");
+  }
+
+  /** The same, with a {@link #tornWrite}. */
+  public RepairForecast(Outcome outcome, List<String> details, String tornWrite) {
+    this.tornWrite = tornWrite;
     this.outcome = outcome;
     this.details = List.copyOf(details);
   }
@@ -36,5 +43,13 @@ public final class RepairForecast {
   /** What is needed from a peer, or why the log does not open; a line each. */
   public List<String> details() {
     return details;
+  }
+
+  /**
+   * What becomes of a write that a power cut may have left incomplete, as one line; empty if there
+   * is none. Such a write does not count in the {@link #outcome}.
+   */
+  public String tornWrite() {
+    return tornWrite;
   }
 }

@@ -46,6 +46,14 @@ public final class CorruptEntries {
     }
   }
 
+  /** Those of them that may be torn. */
+  public List<EntryId> tornOf(long id) {
+    synchronized (groups) {
+      GroupLog group = groups.get(id);
+      return group == null ? List.of() : group.tornEntries();
+    }
+  }
+
   /**
    * The entries at these places, up to the first corrupt one.
    *
@@ -145,7 +153,7 @@ public final class CorruptEntries {
       if (group == null || segment == null || !place.equals(group.place(index))) {
         return null;
       }
-      boolean isNew = segments.retireCorrupt(segment);
+      boolean isNew = !group.isTorn(index) && segments.retireCorrupt(segment);
       Entry kept = group.kept(index);
       if (kept == null && group.markCorrupt(index)) {
         segments.findings().add(Findings.corruptEntry(segment.path(), id, place.id()));

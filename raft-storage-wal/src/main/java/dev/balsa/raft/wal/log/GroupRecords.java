@@ -15,14 +15,20 @@ import dev.balsa.raft.wal.format.Payloads;
 import dev.balsa.raft.wal.format.RecordType;
 import dev.balsa.raft.wal.segment.SegmentWriter;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Turns what a Ready asks to be written into records, and changes the group's state in step with
  * them. Used by the log worker's thread.
  */
 public final class GroupRecords {
+  private static final Logger LOG = LoggerFactory.getLogger(GroupRecords.class);
+
   private final WalConfig config;
   private final SegmentWriter writer;
+  private final AtomicLong tornTruncations = new AtomicLong();
 
   public GroupRecords(WalConfig config, SegmentWriter writer) {
     this.config = config;
@@ -98,8 +104,22 @@ public final class GroupRecords {
       writer
           .batchFor(0)
           .add(RecordType.TRUNCATE, id, newLast.index(), newLast.term(), Payloads.NONE);
+      if (group.hasTornAfter(newLast.index())) {
+        tornTruncations.incrementAndGet();
+        LOG.warn(
+            "{}: group {} drops its entries {} to {}, because a crash left one of them incomplete and the leader has no copy; the incomplete write is kept in a *.torn file there",
+            config.directory(),
+            id,
+            newLast.index() + 1,
+            group.lastIndex());
+      }
       group.truncate(newLast);
     }
+  }
+
+  /** How many truncations have removed a torn entry. For any thread. */
+  public long tornTruncations() {
+    return tornTruncations.get();
   }
 
   /**

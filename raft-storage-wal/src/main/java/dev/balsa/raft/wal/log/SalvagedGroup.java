@@ -43,6 +43,9 @@ public final class SalvagedGroup {
     /** The gap that made it doubtful. Entries with the same one were in the log together. */
     private int gap;
 
+    /** Whether its data is corrupt, and may never have been durable. */
+    private boolean isTorn;
+
     Stored(Place place, byte @Nullable [] data) {
       this.place = place;
       this.data = data;
@@ -138,6 +141,10 @@ public final class SalvagedGroup {
     entries.put(id.index(), entry);
   }
 
+  void onTorn(long index) {
+    Objects.requireNonNull(entries.get(index)).isTorn = true;
+  }
+
   void onMoved(Stored entry) {
     long index = entry.place.id().index();
     confirm(entry.place.id());
@@ -147,6 +154,8 @@ public final class SalvagedGroup {
       require(
           before.place.id().equals(entry.place.id()) && before.place.crc() == entry.place.crc(),
           "a moved entry was another before");
+      // It was repaired, and may have been acknowledged since.
+      before.isTorn = false;
     }
     if (before == null || entry.data != null) {
       entries.put(index, entry);
@@ -264,10 +273,10 @@ public final class SalvagedGroup {
     return at;
   }
 
-  /** The corrupt entries that are needed, after {@link #settle}. */
+  /** The needed entries that are corrupt and not torn, after {@link #settle}. */
   List<Place> corrupt() {
     return entries.tailMap(Objects.requireNonNull(settled).firstIndex()).values().stream()
-        .filter(entry -> entry.data == null)
+        .filter(entry -> entry.data == null && !entry.isTorn)
         .map(entry -> entry.place)
         .toList();
   }
@@ -287,7 +296,9 @@ public final class SalvagedGroup {
       Stored entry = entries.pollFirstEntry().getValue();
       Place place = entry.place;
       group.move(place.id(), place.position(), place.length(), place.crc());
-      if (entry.data == null) {
+      if (entry.isTorn) {
+        group.markTorn(place.id().index());
+      } else if (entry.data == null) {
         group.markCorrupt(place.id().index());
       } else if (place.type() != EntryType.NORMAL) {
         group.keep(new Entry(place.id(), place.type(), entry.data, place.crc()));

@@ -89,6 +89,8 @@ public final class LogScrubber {
       Kind kind = scanner.read(offset);
       String problem =
           kind == Kind.END ? "the end of the segment is unreadable" : scanner.problem();
+      // The start has reported a torn write, and has retired its segment.
+      problem = TornWrite.isKept(config, segment.path(), header, scanner, offset) ? null : problem;
       if (problem != null && kind == Kind.BATCH) {
         scanner.forEachRecord(
             (record, payload) -> {

@@ -288,6 +288,16 @@ final class SegmentScanner {
         && !hasUnreadable();
   }
 
+  /**
+   * The bytes on disk of the batch at this offset, which was read last, if it is readable and has
+   * its trailer but is broken before that; otherwise null.
+   */
+  @Nullable ByteBuffer brokenBeforeTrailer(long offset) throws IOException {
+    return problem != null && hasTrailer && !hasUnreadable()
+        ? load(offset, (int) (end - offset))
+        : null;
+  }
+
   /** Whether a complete batch could be at this {@link Kind#END}, with both blocks unreadable. */
   boolean mayHideBatch(long offset) throws IOException {
     if (lastUnreadable <= offset) {

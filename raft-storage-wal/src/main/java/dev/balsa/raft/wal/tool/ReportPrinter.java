@@ -131,6 +131,13 @@ final class ReportPrinter {
     String force =
         "keep what is readable with 'wal force-membership DIR --accept-data-loss' (--dry-run shows"
             + " what is lost), or restore a backup. With shards, do not force: start the hosts, and run 'balsa-admin status'";
+    if (!repair.tornWrite().isEmpty()) {
+      out.printf("with repair: the log opens, but %s%n", repair.tornWrite());
+      if (repair.outcome() == RepairForecast.Outcome.OPENS) {
+        out.printf("remedy: %s, and start all other voters%n", start);
+        return;
+      }
+    }
     switch (repair.outcome()) {
       case OPENS ->
           out.printf(

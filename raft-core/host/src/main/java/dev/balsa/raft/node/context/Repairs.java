@@ -12,7 +12,9 @@ import dev.balsa.raft.node.sched.Mailbox;
 import dev.balsa.raft.node.sched.Task;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,6 +39,9 @@ public final class Repairs {
   private final TreeMap<Key, RepairStatus> open =
       new TreeMap<>(Comparator.comparingLong(Key::group).thenComparing(Key::kind));
 
+  /** The groups that were withdrawn before this start, and have not resumed. */
+  private final Set<Long> withdrawnEarlier = new TreeSet<>();
+
   /** A copy of {@link #open} for the probes, which must not wait for a report that is logging. */
   private volatile List<RepairStatus> published = List.of();
 
@@ -48,6 +53,16 @@ public final class Repairs {
     metrics.repairsPending.readFrom(() -> all().size());
     metrics.repairsBlocked.readFrom(
         () -> all().stream().filter(status -> status.phase() == Phase.BLOCKED).count());
+  }
+
+  /** These groups are withdrawn for a torn write, or for a finding that an earlier run counted. */
+  synchronized void onStart(Set<Long> withdrawn) {
+    withdrawnEarlier.addAll(withdrawn);
+  }
+
+  /** Brings the counter up to the log engine's total. */
+  public synchronized void countDroppedWrites(long total) {
+    metrics.tornWritesDropped.add(Math.max(0, total - metrics.tornWritesDropped.value()));
   }
 
   /**
@@ -72,7 +87,11 @@ public final class Repairs {
       return;
     }
     published = List.copyOf(open.values());
-    metrics.corruptionsFound.add(before == null ? 1 : 0);
+    boolean isNew = before == null || (!isOver && !isCorruption(before));
+    metrics.corruptionsFound.add(isNew && isCorruption(status) ? 1 : 0);
+    if (isOver && status.kind() == Kind.STATE) {
+      withdrawnEarlier.remove(status.group());
+    }
     metrics.repairsCompleted.add(isOver ? 1 : 0);
     if (status.phase() == Phase.BLOCKED) {
       LOG.error(
@@ -86,6 +105,12 @@ public final class Repairs {
       LOG.info("member {}: {}: {}", member, isOver ? "repaired" : "repairing", status);
     }
     control.add(Task.of(() -> notifyListener(status)));
+  }
+
+  /** What a plain power cut leaves must raise no alarm about the disk. */
+  private boolean isCorruption(RepairStatus status) {
+    return !status.problem().equals(Runbook.TORN_WRITE.toString())
+        && !(status.kind() == Kind.STATE && withdrawnEarlier.contains(status.group()));
   }
 
   private void notifyListener(RepairStatus status) {

@@ -19,6 +19,7 @@ public enum Runbook {
   STALE_DIRECTORY,
   GROUP_HALTED,
   REPAIR_BLOCKED,
+  TORN_WRITE,
   REPLICAS_DIFFER;
 
   /** The end of a message, with a leading space. */

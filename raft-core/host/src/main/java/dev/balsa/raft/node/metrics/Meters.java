@@ -194,6 +194,9 @@ public final class Meters {
   @Help(unit = "entries", text = "Corrupt entries replaced by intact copies")
   public final Count entriesRepaired = new Count();
 
+  @Help(unit = "writes", text = "Last writes that a crash left incomplete, and that were dropped")
+  public final Count tornWritesDropped = new Count();
+
   @Help(unit = "bytes", text = "Bytes verified by the background scrub")
   public final Count bytesScrubbed = new Count();
 

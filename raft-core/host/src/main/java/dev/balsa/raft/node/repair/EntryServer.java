@@ -9,6 +9,7 @@ import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.IndexRange;
 import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.GroupCore;
@@ -57,7 +58,11 @@ final class EntryServer {
 
   /** A group without a leader listens to unknown peers, but its data is for members only. */
   static boolean isFromMember(Status status, Message message) {
-    Member sender = status.membership().member(message.from());
+    return isFromMember(status, status.membership(), message);
+  }
+
+  static boolean isFromMember(Status status, Membership membership, Message message) {
+    Member sender = membership.member(message.from());
     return sender != null
         && sender.memberId().matches(message.route().from())
         && message.route().to().matches(status.self());

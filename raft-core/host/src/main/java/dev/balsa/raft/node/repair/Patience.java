@@ -14,6 +14,9 @@ final class Patience {
   private static final int ROUNDS_PER_TIMEOUT = 4;
   private static final int BLOCKED_AFTER_TIMEOUTS = 5;
 
+  /** Long enough for a machine that has lost power with the voters to start a little later. */
+  private static final int LEARNER_TIMEOUTS = 30;
+
   private final int electionTicks;
   private long dueTick = Long.MAX_VALUE;
   private long waited;
@@ -50,6 +53,11 @@ final class Patience {
   /** Whether peers have had an election timeout to answer. */
   boolean isOverdue() {
     return waited > electionTicks;
+  }
+
+  /** Whether a learner that does not answer still holds up the drop of a torn entry. */
+  boolean awaitsLearners() {
+    return waited <= (long) LEARNER_TIMEOUTS * electionTicks;
   }
 
   /** A transfer that lasts is progress; attempts that fail at once are not. */

@@ -32,13 +32,22 @@ final class RepairText {
 
   /** Such as "corrupt entries at index 4, 7-9". */
   static String corrupt(List<EntryId> entries) {
+    return "corrupt " + entries(entries);
+  }
+
+  /** Such as "entries at index 4, 7-9 that a crash left incomplete". */
+  static String torn(List<EntryId> entries) {
+    return entries(entries) + " that a crash left incomplete";
+  }
+
+  private static String entries(List<EntryId> entries) {
     List<IndexRange> ranges = ranges(entries);
     String named =
         ranges.stream()
             .limit(MAX_NAMED)
             .map(range -> range.first() + (range.size() == 1 ? "" : "-" + range.last()))
             .collect(Collectors.joining(", "));
-    return (entries.size() == 1 ? "corrupt entry at index " : "corrupt entries at index ")
+    return (entries.size() == 1 ? "entry at index " : "entries at index ")
         + named
         + (ranges.size() > MAX_NAMED ? " and " + (ranges.size() - MAX_NAMED) + " more ranges" : "");
   }

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * docs/6-internals/wire-format.md.
  *
  * @param needed the highest index known to be committed, by the log or by the database
- * @param isIntact whether the replica has entries, and is neither withdrawn nor resuming
+ * @param isIntact whether the replica has entries, none of them torn, and is neither withdrawn nor
+ *     resuming
  * @param differs whether it has another entry at the index of the asker's {@code committed}
  * @param isForked whether it has another command under the term and index of one of the asker's
  * @param hasLeft whether the host has deleted its replica
@@ -85,7 +86,9 @@ record LogSummary(
     boolean isIntact =
         status.last().index() > 0
             && !context.directory.hasFinding(group)
-            && !context.directory.withdrawals().isListed(group);
+            && !context.directory.withdrawals().isListed(group)
+            // It may need the vote of the asker, which would wait for it to elect a leader.
+            && context.storage.tornEntries(group).isEmpty();
     return new LogSummary(
         status.self(),
         status.hardState().term(),

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.wal.recovery;
+
+import dev.balsa.raft.wal.WalConfig;
+import dev.balsa.raft.wal.format.Checksums;
+import dev.balsa.raft.wal.format.RecordType;
+import dev.balsa.raft.wal.format.SegmentHeader;
+import dev.balsa.raft.wal.fs.FileSystem;
+import dev.balsa.raft.wal.fs.StorageFile;
+import dev.balsa.raft.wal.recovery.SalvagedHeaders.Found;
+import dev.balsa.raft.wal.recovery.SegmentScanner.Kind;
+import dev.balsa.raft.wal.segment.DurableEnd;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A last batch that is in doubt. A disk may store the trailer of an unsynced write and not an
+ * earlier sector, which looks the same as an acknowledged batch that became corrupt.
+ *
+ * <p>The batch's bytes are kept in a file, whose name has their position and checksum. The writes
+ * of a start hide that the batch was the last, so that file is also the marker by which later
+ * starts recognize it. Any further corruption of the batch changes the name, and ends the doubt.
+ *
+ * <p><b>Threads.</b> One at a time, with the directory's lock.
+ */
+@NullMarked
+public final class TornWrite {
+  private final WalConfig config;
+  private final Path segment;
+  private final int sectorBytes;
+  private final long offset;
+  private final ByteBuffer bytes;
+  private final Path file;
+
+  private TornWrite(
+      WalConfig config, Path segment, SegmentHeader header, long offset, ByteBuffer bytes) {
+    this.config = config;
+    this.segment = segment;
+    this.sectorBytes = header.sectorBytes();
+    this.offset = offset;
+    this.bytes = bytes;
+    int checksum = new Checksums().of(bytes, 0, bytes.limit());
+    long position = header.firstPosition() + offset;
+    this.file =
+        config.directory().resolve(String.format(Locale.ROOT, "%d-%08x.torn", position, checksum));
+  }
+
+  /** The batch that is in doubt; null if there is none. Changes nothing. */
+  public static @Nullable TornWrite find(WalConfig config) throws IOException {
+    DurableEnd recorded = DurableEnd.read(config);
+    // Without the end file, nothing shows that the batch is recent.
+    List<Found> files = recorded == null ? List.of() : SalvagedHeaders.read(config, recorded);
+    Found last = files.isEmpty() ? null : files.get(files.size() - 1);
+    SegmentHeader header = last == null ? null : last.header();
+    if (recorded == null || last == null || header == null) {
+      return null;
+    }
+    try (StorageFile opened = config.fileSystem().openForReading(last.path())) {
+      SegmentScanner scanner =
+          new SegmentScanner(last.path(), opened, header, last.mask(), header.segmentBytes());
+      AtomicLong bootEpoch = new AtomicLong(header.bootEpoch());
+      TornWrite found = null;
+      long offset = header.sectorBytes() + (long) header.headBytes();
+      for (Kind kind = scanner.read(offset); kind != Kind.END; kind = scanner.read(offset)) {
+        boolean isRecent =
+            recorded.describes(header, bootEpoch.get())
+                && recorded.position() <= header.firstPosition() + offset;
+        // Any later block shows that this batch was synced, so only the last result counts.
+        found = isRecent ? read(config, last.path(), header, scanner, offset) : null;
+        if (kind == Kind.BATCH) {
+          scanner.forEachRecord(
+              (record, payload) -> {
+                if (record.type == RecordType.BOOT) {
+                  bootEpoch.set(record.index);
+                }
+              });
+        }
+        offset = scanner.end();
+      }
+      // An unreadable sector could hide such a block.
+      return scanner.hasUnreadable() ? null : found;
+    }
+  }
+
+  private static @Nullable TornWrite read(
+      WalConfig config, Path segment, SegmentHeader header, SegmentScanner scanner, long offset)
+      throws IOException {
+    ByteBuffer bytes = scanner.brokenBeforeTrailer(offset);
+    return bytes == null ? null : new TornWrite(config, segment, header, offset, bytes);
+  }
+
+  /** Whether the part that the scanner has just read at this offset was {@link #keep kept}. */
+  static boolean isKept(
+      WalConfig config, Path segment, SegmentHeader header, SegmentScanner scanner, long offset)
+      throws IOException {
+    TornWrite write = read(config, segment, header, scanner, offset);
+    return write != null && config.fileSystem().exists(write.file);
+  }
+
+  /** The file that {@link #keep} writes. */
+  public Path file() {
+    return file;
+  }
+
+  /** Durably copies the batch into its file. */
+  public void keep() throws IOException {
+    FileSystem files = config.fileSystem();
+    // A crash may have cut an earlier attempt short.
+    try (StorageFile copy = files.exists(file) ? files.open(file) : files.create(file)) {
+      copy.writeFully(bytes.duplicate(), 0);
+      copy.force();
+    }
+    files.syncDirectory(config.directory());
+  }
+
+  /**
+   * Zeroes the trailer in these files, so that a start trims the batch like any write that was cut
+   * short. That is one sector, so a crash leaves the batch either in doubt or torn.
+   */
+  public void discardIn(FileSystem files) throws IOException {
+    try (StorageFile opened = files.open(segment)) {
+      opened.writeFully(ByteBuffer.allocate(sectorBytes), offset + bytes.limit() - sectorBytes);
+      opened.force();
+    }
+  }
+
+  @Override
+  public String toString() {
+    return "the last write (%s bytes at byte %s of %s) is incomplete, as after a power cut"
+        .formatted(bytes.limit(), offset, segment);
+  }
+}
