@@ -142,7 +142,13 @@ final class GroupView {
   Step[] lastResorts() {
     ReplicaReport source = furthest(each -> each.hasState() || each.isOff());
     if (source != null && (shard == null || !shard.isIn(Phase.LOST))) {
-      boolean mustBeNamed = source.haltedAt() != 0 || source.odd().contains(source.host());
+      // Voters that have lost their state still form a quorum, which only a named source ends.
+      boolean mustBeNamed =
+          source.haltedAt() != 0
+              || source.odd().contains(source.host())
+              || (source.hasState()
+                  && spareVoters(this::mayVote) >= 0
+                  && !hosts(ReplicaReport::needsState).isEmpty());
       Step recover = recoverFrom(source);
       if (recover.action() == Action.RECOVER_FROM && !mustBeNamed) {
         recover = new Step(Action.RECOVER, recover.groups(), List.of(), 0, "");

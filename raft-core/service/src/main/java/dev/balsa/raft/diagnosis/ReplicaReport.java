@@ -220,6 +220,11 @@ record ReplicaReport(
     return Boolean.parseBoolean(findings.get(NEEDS_ENTRY));
   }
 
+  /** Whether it votes, but has lost its state and no leader supplies one. */
+  boolean needsState() {
+    return has(ProblemKind.REPAIR_BLOCKED) && isIntact && !hasState;
+  }
+
   /** Whether it seems to wait for a corrupt entry, in a release that cannot recover from that. */
   boolean needsUpgradeToRecover() {
     return has(ProblemKind.REPAIR_BLOCKED)

@@ -125,7 +125,8 @@ record ReplicaRules(ServiceRules service, GroupView group) {
             service.isSharded() && each.isIntact()
                 ? group.step(Action.CONNECT_HOSTS, host)
                 : group.lastResort(giveUp, loss);
-        Step[] otherwise = group.hasLeader() ? new Step[] {withLeader} : group.lastResorts();
+        boolean isServed = group.hasLeader() && !group.latest.needsState();
+        Step[] otherwise = isServed ? new Step[] {withLeader} : group.lastResorts();
         group.add(
             REPAIR_BLOCKED,
             host,

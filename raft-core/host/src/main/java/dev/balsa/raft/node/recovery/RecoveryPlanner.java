@@ -24,6 +24,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongPredicate;
 import java.util.function.LongUnaryOperator;
+import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -63,6 +64,7 @@ record RecoveryPlanner(
     boolean isChosen =
         from != 0
             && (foundingsOf(related) > 1
+                || lacksStateForQuorum(source)
                 || related.stream().anyMatch(each -> !each.votes() && !each.isCorrupt()));
     if (!isChosen && (hasQuorum(source) || related.stream().anyMatch(this::isLed))) {
       // Writes that it acknowledged from now on would be lost.
@@ -147,13 +149,23 @@ record RecoveryPlanner(
     return replica.leader() != 0 && (checksQuorum || leader == null || hasQuorum(leader));
   }
 
+  /** Voters without a state can elect a leader, which may be unable to catch up the others. */
+  private boolean lacksStateForQuorum(ReplicaReport source) {
+    return hasQuorum(source) && !hasQuorum(source, ReplicaReport::isUsable);
+  }
+
   private boolean hasQuorum(ReplicaReport replica) {
+    return hasQuorum(replica, any -> true);
+  }
+
+  private boolean hasQuorum(ReplicaReport replica, Predicate<ReplicaReport> counts) {
     Membership members = replica.members();
     LongPredicate votes =
         id -> {
           ReplicaReport voter = reports.get(id);
           return voter != null
               && voter.votes()
+              && counts.test(voter)
               && voter.founding().equals(members.founding())
               && members.member(id).memberId().matches(voter.host());
         };
