@@ -39,6 +39,10 @@ module dev.balsa.raft {
       dev.balsa.raft.simulator,
       dev.balsa.remote,
       dev.balsa.server;
+  exports dev.balsa.raft.service.release to
+      dev.balsa.jdbc,
+      dev.balsa.raft.simulator,
+      dev.balsa.remote;
   exports dev.balsa.raft.service.shape to
       dev.balsa.jdbc,
       dev.balsa.raft.simulator,

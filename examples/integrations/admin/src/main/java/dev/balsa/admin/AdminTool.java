@@ -56,7 +56,8 @@ import picocli.CommandLine.ScopeType;
       PlacementCommands.Reinstate.class,
       BackupCommands.Take.class,
       BackupCommands.Verify.class,
-      RestoreCommand.class
+      RestoreCommand.class,
+      KeepCommand.class
     },
     synopsisSubcommandLabel = "COMMAND",
     footer =

@@ -2,6 +2,8 @@
 package dev.balsa.jdbc;
 
 import dev.balsa.raft.service.Migration;
+import dev.balsa.raft.service.release.KeptLoader;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -88,7 +90,14 @@ public final class MigrationFiles {
     String path = folder.replaceAll("^(classpath:)?/*|/+$", "");
     MigrationFiles files = new MigrationFiles();
     try {
-      for (URL root : Collections.list(owner.getClassLoader().getResources(path + "/"))) {
+      List<URL> roots;
+      if (owner.getClassLoader() instanceof KeptLoader kept) {
+        files.addKept(kept.filesIn(path + "/"));
+        roots = kept.libraryResources(path + "/");
+      } else {
+        roots = Collections.list(owner.getClassLoader().getResources(path + "/"));
+      }
+      for (URL root : roots) {
         if (root.getProtocol().equals("file")) {
           files.addDirectory(Path.of(root.toURI()));
         } else if (root.openConnection() instanceof JarURLConnection jar) {
@@ -140,6 +149,17 @@ public final class MigrationFiles {
         } else {
           otherFiles.add(String.valueOf(file.getFileName()));
         }
+      }
+    }
+  }
+
+  private void addKept(Map<String, byte[]> contents) throws IOException {
+    for (Map.Entry<String, byte[]> each : contents.entrySet()) {
+      String file = each.getKey().substring(each.getKey().lastIndexOf('/') + 1);
+      if (isSql(file)) {
+        add(file, new ByteArrayInputStream(each.getValue()));
+      } else {
+        otherFiles.add(file);
       }
     }
   }

@@ -2,6 +2,7 @@
 package dev.balsa.remote;
 
 import dev.balsa.raft.spi.Report;
+import dev.balsa.remote.server.PreviousQueries;
 import dev.balsa.remote.server.ReportHandler;
 import java.util.Objects;
 import java.util.function.BiFunction;
@@ -46,5 +47,17 @@ public interface QueryHandler<M, Q, A> {
         this,
         Objects.requireNonNull(type, "type"),
         (machine, query) -> report.apply(machine, type.cast(query)));
+  }
+
+  /**
+   * Returns a handler that lets the previous release answer each query, report and watch that it
+   * can decode, until the application version is raised. This handler answers the others. Call it
+   * last, and keep the result in a static final field of the machine, where the next release finds
+   * it. Without such a field, each query fails.
+   *
+   * @param protocol this release's
+   */
+  default QueryHandler<M, Q, A> withPreviousRelease(Protocol<?, ?, Q, A> protocol) {
+    return PreviousQueries.around(this, Objects.requireNonNull(protocol, "protocol"));
   }
 }

@@ -252,6 +252,8 @@ record BalsaProperties(
    * @param maxReportTime Time after which a report fails; 0 for no limit.
    * @param automaticSkipsPerMinute How many commands for which apply has thrown on every member a
    *     group may skip by itself in any minute; 0 to halt instead.
+   * @param acceptRelease Hash of a build to run in place of the group's, as a refused start has
+   *     printed it.
    */
   record Node(
       @DefaultValue("100ms") Duration tick,
@@ -278,7 +280,8 @@ record BalsaProperties(
       @DefaultValue("0s") Duration maxQueryTime,
       @DefaultValue("0") long maxQueryRows,
       @DefaultValue("5m") Duration maxReportTime,
-      @DefaultValue("0") int automaticSkipsPerMinute) {}
+      @DefaultValue("0") int automaticSkipsPerMinute,
+      @Nullable String acceptRelease) {}
 
   /**
    * The write-ahead log.

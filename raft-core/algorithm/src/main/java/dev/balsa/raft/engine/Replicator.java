@@ -268,7 +268,8 @@ final class Replicator {
     RaftLog log = raft.log();
     long wantedAt = 0;
     for (int i = 0; i < tracker.all().size(); i++) {
-      long wanted = tracker.all().get(i).snapshotWanted();
+      Progress peer = tracker.all().get(i);
+      long wanted = awaitsFirstSnapshot(peer) ? log.appliedIndex() : peer.snapshotWanted();
       if (wanted > log.snapshot().index() && wanted <= log.appliedIndex()) {
         wantedAt = Math.max(wantedAt, wanted);
       }
@@ -307,7 +308,10 @@ final class Replicator {
     RaftLog log = raft.log();
     while (!isSentAll(peer) && !peer.isPaused()) {
       long last = lastToSend(peer);
-      if (log.termOf(peer.next() - 1) == RaftLog.UNKNOWN_TERM) {
+      if (awaitsFirstSnapshot(peer)) {
+        break;
+      } else if (mustBeginWithSnapshot(peer)
+          || log.termOf(peer.next() - 1) == RaftLog.UNKNOWN_TERM) {
         offerSnapshot(peer);
       } else if (peer.next() > last) {
         if (peer.state() != ProgressState.PROBE) {
@@ -324,6 +328,19 @@ final class Replicator {
       }
     }
     maybeSendCommit(peer);
+  }
+
+  /**
+   * Without an applied entry there is no state to send, and the peer may be needed for a commit.
+   */
+  private boolean mustBeginWithSnapshot(Progress peer) {
+    return peer.next() == 1
+        && raft.settings().emptyPeersNeedSnapshot()
+        && raft.log().appliedIndex() > 0;
+  }
+
+  private boolean awaitsFirstSnapshot(Progress peer) {
+    return mustBeginWithSnapshot(peer) && raft.log().snapshot().index() == 0;
   }
 
   /** Whether the whole log is in flight to the peer, or acknowledged by it. */

@@ -17,6 +17,7 @@ public final class Settings {
   private int maxInflightAppends;
   private long maxInflightBytes;
   private int foundingFeatureLevel;
+  private boolean emptyPeersNeedSnapshot;
 
   Settings(Raft raft) {
     this.raft = raft;
@@ -31,6 +32,7 @@ public final class Settings {
     copy.maxInflightAppends = maxInflightAppends;
     copy.maxInflightBytes = maxInflightBytes;
     copy.foundingFeatureLevel = foundingFeatureLevel;
+    copy.emptyPeersNeedSnapshot = emptyPeersNeedSnapshot;
     return copy;
   }
 
@@ -39,6 +41,7 @@ public final class Settings {
     sink.put(maxInflightAppends);
     sink.put(maxInflightBytes);
     sink.put(foundingFeatureLevel);
+    sink.put(emptyPeersNeedSnapshot);
   }
 
   boolean isStorageFull() {
@@ -57,6 +60,15 @@ public final class Settings {
   /** The feature level that the entry that binds incarnations raises the configuration to. */
   public void foundingFeatureLevel(int level) {
     foundingFeatureLevel = level;
+  }
+
+  boolean emptyPeersNeedSnapshot() {
+    return emptyPeersNeedSnapshot;
+  }
+
+  /** A peer with an empty log gets a snapshot, and never the log from its first entry. */
+  public void requireSnapshotForEmptyPeers() {
+    emptyPeersNeedSnapshot = true;
   }
 
   /** An empty window for a peer. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.health;
 
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -22,6 +23,7 @@ public final class HealthAccess {
   private static volatile @Nullable Function<Object, ReplicaNotes> notes;
   private static volatile @Nullable Consumer<Object> replacements;
   private static volatile @Nullable Function<Object, Machine> machines;
+  private static volatile @Nullable Function<Object, Map<Long, String>> wrongBuilds;
 
   /** A replica's state machine. Only a read may ask for the index that it has applied. */
   public record Machine(Object stateMachine, LongSupplier appliedIndex) {}
@@ -41,6 +43,15 @@ public final class HealthAccess {
 
   public static void registerMachines(Function<Object, Machine> machineOf) {
     machines = machineOf;
+  }
+
+  public static void registerWrongBuilds(Function<Object, Map<Long, String>> wrongBuildsOf) {
+    wrongBuilds = wrongBuildsOf;
+  }
+
+  /** For the host of a {@code RaftNode}: why groups have refused its build, by group. */
+  public static Map<Long, String> wrongBuildsOf(Object node) {
+    return Objects.requireNonNull(wrongBuilds).apply(node);
   }
 
   /** Those of the host of a {@code RaftNode}. */

@@ -156,11 +156,22 @@ public record NodeOptions(
   private static final Extra<Duration> REPLACE_AFTER =
       new Extra<>("replaceAfter", Duration.class, Duration.ZERO);
   private static final Extra<CallTracer> TRACER = new Extra<>("tracer", CallTracer.class, null);
+  private static final Extra<String> ACCEPT_RELEASE =
+      new Extra<>("acceptRelease", String.class, "");
+  private static final Extra<Boolean> CHECK_RELEASE =
+      new Extra<>("checkRelease", Boolean.class, true);
 
   /** A new option gets a constant here, a method that reads it, and one in the builder. */
   private static final List<Extra<?>> EXTRAS =
       List.of(
-          SLOW_THRESHOLD, MAX_QUERY_TIME, MAX_QUERY_ROWS, MAX_REPORT_TIME, REPLACE_AFTER, TRACER);
+          SLOW_THRESHOLD,
+          MAX_QUERY_TIME,
+          MAX_QUERY_ROWS,
+          MAX_REPORT_TIME,
+          REPLACE_AFTER,
+          TRACER,
+          ACCEPT_RELEASE,
+          CHECK_RELEASE);
 
   private static final String NO_LEADER_ZONE = "none";
   private static final int MAX_SKIPS_PER_MINUTE = 1_000;
@@ -248,6 +259,12 @@ public record NodeOptions(
         rows >= 0,
         "maxQueryRows",
         "maxQueryRows must be positive, or 0 for no limit (maxQueryRows=" + rows + ")");
+    String release = ACCEPT_RELEASE.in(extras);
+    require(
+        release.matches("([0-9a-f]{16})?"),
+        ACCEPT_RELEASE.name,
+        "acceptRelease must be the 16 hexadecimal digits that the refused start has printed (acceptRelease=%s)"
+            .formatted(release));
     Duration replaceAfter = REPLACE_AFTER.in(extras);
     requireInterval(REPLACE_AFTER.name, replaceAfter);
     if (!replaceAfter.isZero()) {
@@ -333,6 +350,25 @@ public record NodeOptions(
    */
   public Duration replaceAfter() {
     return REPLACE_AFTER.in(extras);
+  }
+
+  /**
+   * The hash of a release that this member runs although its group has run another one at the same
+   * application version. It is for a machine that calls {@code runPreviousRelease}, if the group
+   * has halted or the deployed jar is lost. The refused start prints the value. Default empty, for
+   * none.
+   */
+  public String acceptRelease() {
+    return ACCEPT_RELEASE.in(extras);
+  }
+
+  /**
+   * Whether a machine that calls {@code runPreviousRelease} must have the release that its group
+   * runs. Turn it off only for development and tests, as {@code --dev} and the test kit do. Default
+   * true.
+   */
+  public boolean checkRelease() {
+    return CHECK_RELEASE.in(extras);
   }
 
   /** What records a span for each typed command and each query of this host. Default none. */
@@ -999,6 +1035,18 @@ public record NodeOptions(
     /** See {@link NodeOptions#replaceAfter()}. */
     public Builder replaceAfter(Duration replaceAfter) {
       extras.put(REPLACE_AFTER.name, replaceAfter);
+      return this;
+    }
+
+    /** See {@link NodeOptions#acceptRelease()}. */
+    public Builder acceptRelease(String hash) {
+      extras.put(ACCEPT_RELEASE.name, hash);
+      return this;
+    }
+
+    /** See {@link NodeOptions#checkRelease()}. */
+    public Builder checkRelease(boolean checkRelease) {
+      extras.put(CHECK_RELEASE.name, checkRelease);
       return this;
     }
 

@@ -108,6 +108,9 @@ record PlacementRules(ServiceRules service, GroupView group) {
   boolean isPromotable(ReplicaReport learner) {
     // Its host's callers, clock and free space say nothing about its state.
     return Set.of(
+                BuildRules.RELEASE,
+                BuildRules.RAISE_PENDING,
+                BuildRules.NO_CODE,
                 CallNotices.KEY,
                 ReplicaNotices.TIME_LEAD,
                 StorageRules.LOW_SPACE,

@@ -57,6 +57,7 @@ final class ReplicaNotices {
         longestLead = Math.max(longestLead, lead);
       }
     }
+    notices.addAll(BuildRules.notices(service.views()));
     if (!groupsAhead.isEmpty()) {
       notices.add(
           "the replicated time of %s is up to %s s ahead of most voters' clocks, and never goes back; check the clocks (see docs/4-operate/runbook.md#replicated-time-is-ahead)"

@@ -174,6 +174,7 @@ final class ServiceRules {
     }
     replicas.findRepairs();
     replicas.findDifference();
+    BuildRules.findMissingCode(group);
     placement.findStrangers();
     SessionTableRules.findFullTable(group);
     new OutageRules(this, group)

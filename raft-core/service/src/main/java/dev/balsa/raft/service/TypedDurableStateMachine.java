@@ -2,6 +2,7 @@
 package dev.balsa.raft.service;
 
 import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.service.release.KeptRelease;
 import dev.balsa.raft.service.release.Overrides;
 import dev.balsa.raft.service.release.Release;
 import dev.balsa.raft.service.snapshot.StateScope;
@@ -45,6 +46,9 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
     implements DurableStateMachine<Applied<R>> {
   private static final Logger LOG = LoggerFactory.getLogger(TypedDurableStateMachine.class);
 
+  private static final String ONLY_ONE_CALL =
+      "%s calls runPreviousRelease, and also runUntil or runsFrom; keep only runPreviousRelease";
+
   private @Nullable SessionWitness witness;
 
   /** The last index of the open transaction; 0 if every batch is committed. */
@@ -59,6 +63,42 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
   /** Takes the codecs of the commands and the results. */
   protected TypedDurableStateMachine(Codec<C> commands, Codec<R> results) {
     super(commands, results);
+  }
+
+  /**
+   * Lets the deployed jar run all commands and timers until the group's application version is
+   * raised, so that this machine's code needs no {@link Versioned#version} checks. Call it in the
+   * constructor of a {@code JdbcMachine} or {@code RocksMachine}, from the first release on, and
+   * not beside {@link #runUntil} or {@link #runsFrom}; see docs/3-build/versions.md.
+   *
+   * <p>{@code balsa-admin keep-release} stores that jar as the resource {@code previous.release},
+   * which a first release lacks. This machine then supports at least the version after that jar's,
+   * and all that {@link #runUntil} says of a copy holds for the jar. A member refuses to start if
+   * its build has other code for the group's version than the group runs.
+   *
+   * @param arguments for the previous release's constructor, which takes those that it needs by
+   *     their types. None may be null, or of one of the team's own classes
+   * @throws IllegalArgumentException if the previous release does not fit, or if the next release
+   *     could not keep this one, as with a hook for opening or committing the database
+   */
+  protected final void runPreviousRelease(Object... arguments) {
+    if (control.kept != null) {
+      return; // a superclass, or another constructor, has called it
+    }
+    requireConstructor();
+    if (ownRelease.firstVersion() > 1) {
+      throw new IllegalStateException(ONLY_ONE_CALL.formatted(getClass().getName()));
+    }
+    // Now, because the next release cannot change this one.
+    Overrides.ofMachine(getClass(), TypedDurableStateMachine.class)
+        .requireNoStateHook("runPreviousRelease", Migration.Action.class);
+    KeptRelease kept = new KeptRelease(getClass(), arguments);
+    if (kept.newMachine() instanceof TypedDurableStateMachine<?, ?> previous) {
+      runUntil(kept.firstVersion(), previous);
+    } else if (kept.firstVersion() > 1) {
+      runsFrom(kept.firstVersion());
+    }
+    control.kept = kept;
   }
 
   /**
@@ -93,16 +133,17 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
     }
     beginAt(version, copy.ownRelease);
     Class<?> base = shareDatabaseWith(copy);
-    new Overrides(getClass(), base).requireNoStateHook(Migration.Action.class);
-    new Overrides(copy.getClass(), base).requireNoStateHook(Migration.Action.class);
+    new Overrides(getClass(), base).requireNoStateHook("runUntil", Migration.Action.class);
+    new Overrides(copy.getClass(), base).requireNoStateHook("runUntil", Migration.Action.class);
   }
 
   /**
    * Takes the place of {@link #runUntil} once the copy is deleted, so that an old log or backup
    * never runs with this machine's rules. Below {@code version}, the machine then has no deadline,
-   * and a command stops the member with an error that asks for the copy. So does a time entry at
-   * which a member with the copy may have called {@code onTime}, and a method migration of the
-   * deleted release, unless the group is new. Call it once, in the constructor.
+   * and rejects commands with {@code VERSION_TOO_LOW}. A command that is already in the log stops
+   * the member with an error that asks for the copy. So does a time entry at which a member with
+   * the copy may have called {@code onTime}, and a method migration of the deleted release, unless
+   * the group is new. Call it once, in the constructor.
    *
    * <p>This machine then supports at least {@code version}, and a new group is raised before its
    * first command.
@@ -114,11 +155,19 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
   }
 
   private void beginAt(int version, @Nullable Release<TypedMachine<?, ?>> copy) {
-    // A later call would take effect at another log index on each member.
-    if (isInUse || ownRelease.isCopy()) {
-      throw new IllegalStateException("call runUntil and runsFrom only in the constructor");
+    requireConstructor();
+    if (control.kept != null) {
+      throw new IllegalStateException(ONLY_ONE_CALL.formatted(getClass().getName()));
     }
     ownRelease.beginAt(version, copy);
+  }
+
+  /** A later call would take effect at another log index on each member. */
+  private void requireConstructor() {
+    if (isInUse || ownRelease.isCopy()) {
+      throw new IllegalStateException(
+          "call runPreviousRelease, runUntil and runsFrom only in the constructor");
+    }
   }
 
   /**

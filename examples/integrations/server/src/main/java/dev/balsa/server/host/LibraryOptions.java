@@ -2,7 +2,9 @@
 package dev.balsa.server.host;
 
 import static dev.balsa.server.settings.Setting.BACKUP_DIR;
+import static dev.balsa.server.settings.Setting.DEV;
 import static dev.balsa.server.settings.Setting.LEADER_ZONE;
+import static dev.balsa.server.settings.Setting.NODE_ACCEPT_RELEASE;
 import static dev.balsa.server.settings.Setting.NODE_APPLY_THREADS;
 import static dev.balsa.server.settings.Setting.NODE_AUTOMATIC_SKIPS_PER_MINUTE;
 import static dev.balsa.server.settings.Setting.NODE_BALANCE_LEADERS;
@@ -120,6 +122,8 @@ public final class LibraryOptions {
         .maxQueryTime(settings.duration(NODE_MAX_QUERY_TIME))
         .maxQueryRows(settings.number(NODE_MAX_QUERY_ROWS))
         .maxReportTime(settings.duration(NODE_MAX_REPORT_TIME))
+        .acceptRelease(Objects.toString(settings.text(NODE_ACCEPT_RELEASE), "").strip())
+        .checkRelease(!settings.isOn(DEV))
         .automaticSkipsPerMinute(settings.count(NODE_AUTOMATIC_SKIPS_PER_MINUTE))
         .build();
     // Last, because its minimum depends on the timers.

@@ -151,6 +151,8 @@ public enum Setting {
       Syntax.SIZE,
       "",
       "Most bytes kept below a snapshot; 16MB, or 256MB with backup.dir"),
+  NODE_ACCEPT_RELEASE(
+      "node.accept-release", Syntax.TEXT, "", "Hash of a build to run in place of the group's"),
   NODE_LOOPS("node.loops", Syntax.INT, "1", "Event-loop threads"),
   NODE_APPLY_THREADS(
       "node.apply-threads", Syntax.INT, "", "Threads that run state machines; 4 with the preset"),

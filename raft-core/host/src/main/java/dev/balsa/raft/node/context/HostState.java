@@ -7,6 +7,7 @@ import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.LogText;
 import dev.balsa.raft.node.sched.Mailbox;
 import dev.balsa.raft.node.sched.Task;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -49,6 +50,12 @@ public final class HostState {
 
   /** Whether the log has said that a group runs below the newest feature level. */
   public final AtomicBoolean reportedOldLevel = new AtomicBoolean();
+
+  /** Whether the log has said that this build cannot be hashed. */
+  public final AtomicBoolean reportedUnhashedBuild = new AtomicBoolean();
+
+  /** By group: how this build differs from its release, if its last start was refused for that. */
+  public final Map<Long, String> wrongBuilds = new ConcurrentHashMap<>();
 
   /** The groups that are starting, and whose ids were first assigned after this host started. */
   public final Set<Long> newGroups = ConcurrentHashMap.newKeySet();

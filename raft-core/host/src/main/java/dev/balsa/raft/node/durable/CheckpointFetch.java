@@ -231,14 +231,15 @@ public final class CheckpointFetch {
     private final SnapshotMetadata snapshot;
     private final long senderTerm;
     private final long digest;
-    private final int fileCount;
+    private final long fileCount;
     private final Staging staging;
 
     Transfer(Manifest manifest, long digest) {
       this.snapshot = manifest.snapshot();
       this.senderTerm = manifest.senderTerm();
       this.digest = digest;
-      this.fileCount = manifest.files().size();
+      this.fileCount =
+          manifest.files().stream().filter(file -> !file.name().equals(ReleaseRecord.FILE)).count();
       this.staging =
           new Staging(
               machine.files(),

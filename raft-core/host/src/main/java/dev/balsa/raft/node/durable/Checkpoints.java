@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Makes, verifies and releases the checkpoints of a database.
@@ -112,7 +113,8 @@ final class Checkpoints {
           Objects.requireNonNull(machine.checkpoint(directory), "checkpoint() returned null");
       unreleased.put(directory, checkpoint);
       listener.onBegun(state.applied());
-      context.snapshotsOf(health.id()).add(Task.of(() -> write(directory, listener)));
+      String release = state.release().lineAt(state.applied());
+      context.snapshotsOf(health.id()).add(Task.of(() -> write(directory, release, listener)));
     } catch (Exception e) {
       corruption.onFailure(e);
       abandon(directory, listener, e);
@@ -121,7 +123,7 @@ final class Checkpoints {
     }
   }
 
-  private void write(Path directory, Listener listener) {
+  private void write(Path directory, @Nullable String release, Listener listener) {
     long generation = corruption.generation();
     try {
       synchronized (writing) {
@@ -141,6 +143,9 @@ final class Checkpoints {
       // A peer would take a missing directory for an empty state.
       if (!Files.isDirectory(directory)) {
         throw new IOException("checkpoint() did not create " + directory);
+      }
+      if (release != null) {
+        MachineDirectory.write(directory.resolve(ReleaseRecord.FILE), release);
       }
     } catch (Exception e) {
       corruption.maybeDiscard(e, generation);

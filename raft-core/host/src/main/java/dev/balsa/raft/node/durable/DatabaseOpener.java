@@ -73,12 +73,15 @@ final class DatabaseOpener {
       // A half-replaced database may not open, and nothing in it is needed.
       FileTrees.delete(files.data());
     }
-    FileTrees.delete(files.checkpoints());
+    files.deleteCheckpoints();
     FileTrees.create(files.data());
     try {
       long index = machine.open(binding);
       state.onOpened();
       requireWithinLog(index, lastIndex);
+      if (!isImport && interrupted.isEmpty()) {
+        state.release().requireFitsDatabase(index);
+      }
       binding.bind(index);
       watch.onOpened();
       state.onReplaced(index);

@@ -130,6 +130,8 @@ public final class DatabaseReplacer {
   /** Replaces the state by the received checkpoint at this index. May be repeated. */
   public void install(long index) throws IOException {
     try {
+      // First, so that a refusal leaves the database as it is.
+      state.release().requireFitsCheckpoint(files.of(Stage.READY, index), index);
       if (!installer.isUnfinished()) {
         prepareReplacement();
         long old =
@@ -182,6 +184,8 @@ public final class DatabaseReplacer {
 
   /** Completes an installation that has begun, in this run or before a crash. */
   void finishInstall(long index) throws IOException {
+    // The build may have changed since a crash interrupted the installation.
+    state.release().requireFitsCheckpoint(files.of(Stage.INSTALLING, index), index);
     checkpoints.releaseAll();
     installer.finish(index);
     state.onReplaced(index);

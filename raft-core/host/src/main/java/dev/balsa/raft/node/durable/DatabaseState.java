@@ -30,6 +30,7 @@ final class DatabaseState {
   private final GroupHealth health;
   private final MachineDirectory files;
   private final DirectoryWatch watch;
+  private final ReleaseRecord release;
 
   /** The last entry that the state includes; the database never sees entries of Raft itself. */
   private volatile long applied;
@@ -52,11 +53,20 @@ final class DatabaseState {
   private BooleanSupplier commit = () -> true;
 
   DatabaseState(
-      HostContext context, GroupHealth health, MachineDirectory files, DirectoryWatch watch) {
+      HostContext context,
+      GroupHealth health,
+      MachineDirectory files,
+      DirectoryWatch watch,
+      ReleaseRecord release) {
     this.context = context;
     this.health = health;
     this.files = files;
     this.watch = watch;
+    this.release = release;
+  }
+
+  ReleaseRecord release() {
+    return release;
   }
 
   long applied() {
@@ -127,6 +137,7 @@ final class DatabaseState {
     given = index;
     stored = index;
     applied = index;
+    release.onReplaced(index);
   }
 
   void onApplying(StateMachine.Batch<?> batch) {
@@ -139,6 +150,10 @@ final class DatabaseState {
   void onApplied(long index) {
     isInBatch = false;
     applied = index;
+    // Entries of Raft itself do not reach the machine, and show nothing about its build.
+    if (stored > 0) {
+      release.onApplied(index);
+    }
   }
 
   /** A flush or checkpoint could make a part of a batch durable, or spread a discarded state. */

@@ -54,7 +54,8 @@ public final class DurableMachine {
     files = new MachineDirectory(root, health.id());
     Installer installer = new Installer(machine, files, health.stateFence());
     DirectoryWatch watch = new DirectoryWatch(context, health, files, installer);
-    state = new DatabaseState(context, health, files, watch);
+    ReleaseRecord release = new ReleaseRecord(context, health.id(), machine, files);
+    state = new DatabaseState(context, health, files, watch, release);
     corruption = new CorruptionHandler(context, files, installer, state, health.stateFence());
     checkpoints = new Checkpoints(context, health, machine, files, state, corruption);
     flush = new DatabaseFlush(health, machine, state, corruption);
@@ -176,7 +177,7 @@ public final class DurableMachine {
     disk.remove(files.data(), health.databaseNotes());
     checkpoints.runExclusively(
         () -> {
-          state.tidy(() -> FileTrees.delete(files.checkpoints()));
+          state.tidy(files::deleteCheckpoints);
           state.onClosed();
           checkpoints.releaseAll();
           Failures.closeQuietly(health.id(), machine);

@@ -198,6 +198,27 @@ public final class MachineDirectory {
     return path.resolve("checkpoints");
   }
 
+  /**
+   * See {@link ReleaseRecord}. A release of Balsa that does not keep this file up to date deletes
+   * its folder at each start, so that a rollback leaves no outdated one.
+   */
+  Path releaseRecord() {
+    return checkpoints().resolve(ReleaseRecord.FILE);
+  }
+
+  /** Deletes the checkpoints made here, and keeps the {@link #releaseRecord}. */
+  void deleteCheckpoints() throws IOException {
+    if (!Files.exists(releaseRecord())) {
+      FileTrees.delete(checkpoints());
+      return;
+    }
+    for (Path entry : FileTrees.list(checkpoints())) {
+      if (!entry.equals(releaseRecord())) {
+        FileTrees.delete(entry);
+      }
+    }
+  }
+
   /** The database as it was before the installation that is running. */
   Path previous() {
     return path.resolve("previous");

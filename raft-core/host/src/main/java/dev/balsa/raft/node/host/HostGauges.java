@@ -32,6 +32,14 @@ final class HostGauges {
     meters.groupsWithoutLeader.readFrom(running(groups, group -> group.status().leader() == 0));
     meters.groupsBelowFeatureLevel.readFrom(
         running(groups, group -> FoundingLevel.isBehind(group.status())));
+    meters.applicationVersion.readFrom(
+        () ->
+            groups.all().stream()
+                .filter(group -> !group.isOut())
+                .map(group -> group.features().control)
+                .mapToLong(control -> control == null ? 1 : control.version())
+                .min()
+                .orElse(0));
     meters.groupsFailed.readFrom(
         () -> groups.all().stream().filter(group -> group.state() == NodeState.FAILED).count());
     meters.groupsHalted.readFrom(

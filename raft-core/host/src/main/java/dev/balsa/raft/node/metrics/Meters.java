@@ -307,6 +307,9 @@ public final class Meters {
   @Help(unit = "groups", text = "Running groups below the newest feature level")
   public final Gauge groupsBelowFeatureLevel = new Gauge();
 
+  @Help(unit = "version", text = "The lowest application version that a running group uses")
+  public final Gauge applicationVersion = new Gauge();
+
   @Help(unit = "groups", text = "Running groups that know no leader")
   public final Gauge groupsWithoutLeader = new Gauge();
 

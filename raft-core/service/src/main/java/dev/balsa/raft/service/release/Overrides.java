@@ -24,6 +24,22 @@ public final class Overrides {
     this.base = base;
   }
 
+  /**
+   * Looks at a machine's classes below its base class for a database.
+   *
+   * @throws IllegalArgumentException if it has none that can share its database with a copy
+   */
+  public static Overrides ofMachine(Class<?> type, Class<?> durable) {
+    for (Class<?> each = type; each != null && each != durable; each = each.getSuperclass()) {
+      if (new Overrides(each, each.getSuperclass()).has("shareDatabaseWith", durable)) {
+        return new Overrides(type, each);
+      }
+    }
+    throw new IllegalArgumentException(
+        "runPreviousRelease needs a JdbcMachine or a RocksMachine, but %s has a database of its own; ask version() in its place"
+            .formatted(type.getName()));
+  }
+
   public boolean has(String method, Class<?>... parameters) {
     for (Class<?> each = type; each != null && each != base; each = each.getSuperclass()) {
       try {
@@ -41,25 +57,26 @@ public final class Overrides {
    * Refuses a machine that may keep fields beside its database. The copy would never fill its
    * fields, and those of the new machine would miss the commands that the copy has run.
    *
+   * @param call the method that the error names
    * @param action the parameter type of {@code aroundImport}
    */
-  public void requireNoStateHook(Class<?> action) {
-    refuse("openDatabase", MachineContext.class);
-    refuse("installDatabase", Path.class, long.class);
-    refuse("reopenAfterFailure");
-    refuse("reopenDatabaseAfterFailure");
-    refuse("beforeImport", Optional.class);
-    refuse("aroundImport", action);
-    refuse("importState", DataInputStream.class);
-    refuse("importDatabase", DataInputStream.class, Map.class, long.class);
-    refuse("commit", long.class);
+  public void requireNoStateHook(String call, Class<?> action) {
+    refuse(call, "openDatabase", MachineContext.class);
+    refuse(call, "installDatabase", Path.class, long.class);
+    refuse(call, "reopenAfterFailure");
+    refuse(call, "reopenDatabaseAfterFailure");
+    refuse(call, "beforeImport", Optional.class);
+    refuse(call, "aroundImport", action);
+    refuse(call, "importState", DataInputStream.class);
+    refuse(call, "importDatabase", DataInputStream.class, Map.class, long.class);
+    refuse(call, "commit", long.class);
   }
 
-  private void refuse(String hook, Class<?>... parameters) {
+  private void refuse(String call, String hook, Class<?>... parameters) {
     if (has(hook, parameters)) {
       throw new IllegalArgumentException(
-          "runUntil needs machines that keep all state in the database, but %s overrides %s, and so may keep some in fields; deploy a release without that method first, or ask version() in place of runUntil"
-              .formatted(type.getName(), hook));
+          "%s needs machines that keep all state in the database, but %s overrides %s, and so may keep some in fields; deploy a release without that method first, or ask version() in place of %s"
+              .formatted(call, type.getName(), hook, call));
     }
   }
 }

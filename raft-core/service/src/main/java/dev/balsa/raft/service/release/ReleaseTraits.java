@@ -12,11 +12,13 @@ import org.jspecify.annotations.Nullable;
  * What a machine and the copy of its previous release must agree on. Immutable.
  *
  * @param name the machine's class
+ * @param isKept whether it is of a kept jar, and no source copy
  * @param migrations the SQL of each version's migration, without comments; empty for a method
  */
 @NullMarked
 public record ReleaseTraits(
     String name,
+    boolean isKept,
     int supportedVersion,
     boolean isTimed,
     Shapes records,
@@ -29,13 +31,17 @@ public record ReleaseTraits(
   public void requireFit(ReleaseTraits copy, int version) {
     String misfit = misfit(copy, version - 1);
     if (misfit != null) {
+      String what = copy.isKept && !isKept ? "the copy in " + ReleaseFile.NAME : copy.name;
       throw new IllegalArgumentException(
-          "%s cannot run %s until version %s: %s".formatted(name, copy.name, version, misfit));
+          "%s cannot run %s until version %s: %s".formatted(name, what, version, misfit));
     }
   }
 
   private @Nullable String misfit(ReleaseTraits copy, int previous) {
-    if (copy.supportedVersion != previous) {
+    if (copy.supportedVersion != previous && copy.isKept) {
+      return "it was kept as version %s, but is version %s. Run 'balsa-admin keep-release VERSION DEPLOYED_JAR' with the version that 'balsa-admin groups' shows"
+          .formatted(previous, copy.supportedVersion);
+    } else if (copy.supportedVersion != previous) {
       return "the copy supports version %s, not %s. Pass runUntil the version after the copy's, and let the copy load its own SQL files"
           .formatted(copy.supportedVersion, previous);
     }

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.admin;
+
+import dev.balsa.raft.service.release.ReleaseFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.jspecify.annotations.NullMarked;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
+
+/** Stores the deployed release in a project. It needs no cluster. */
+@NullMarked
+@Command(
+    name = "keep-release",
+    description =
+        "Store the deployed release in a project, whose next build runs it until the raise.")
+@SuppressWarnings("NullAway.Init") // set by picocli
+final class KeepCommand implements Runnable {
+  @ParentCommand AdminTool tool;
+
+  @Parameters(index = "0", paramLabel = "VERSION", description = "The one that 'groups' shows.")
+  int version;
+
+  @Parameters(index = "1", paramLabel = "JAR", description = "The jar that is deployed.")
+  Path jar;
+
+  @Option(
+      names = "--into",
+      paramLabel = "FOLDER",
+      description = "The resources of the machine's module; src/main/resources by default.")
+  Path folder = Path.of("src/main/resources");
+
+  @Override
+  public void run() {
+    // In another folder, the file would be written where no build finds it.
+    if (!Files.isDirectory(folder)) {
+      throw new IllegalArgumentException(
+          "there is no folder %s; run this in the project's folder, or name its resources with --into"
+              .formatted(folder));
+    }
+    Path target = folder.resolve(ReleaseFile.NAME);
+    ReleaseFile.Kept kept;
+    try {
+      kept = ReleaseFile.keep(version, jar, target);
+    } catch (IOException e) {
+      throw new AdminException("cannot keep %s as %s: %s".formatted(jar, target, e));
+    }
+    if (kept.isCarried()) {
+      tool.terminal.notice(
+          jar + " is not raised yet, so the release that it carries is kept, and not its own");
+    } else if (!kept.modules().isEmpty()) {
+      tool.terminal.notice("these modules are kept with it, but not hashed: " + kept.modules());
+    }
+    tool.terminal.done(
+        "kept the release %s of version %s as %s; commit that file"
+            .formatted(kept.hash(), version, target));
+  }
+}

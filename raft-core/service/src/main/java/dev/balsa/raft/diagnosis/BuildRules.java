@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.diagnosis;
+
+import dev.balsa.raft.diagnosis.Step.Action;
+import dev.balsa.raft.health.HealthAccess;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.spi.MigrationControl;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Compares the hosts' builds with their groups' application versions, by findings that older
+ * releases neither make nor read.
+ */
+@NullMarked
+final class BuildRules {
+  /** Beside {@link ProblemKind#REPLICA_FAILED}: the group runs another release. */
+  static final String WRONG_BUILD = "wrong-build";
+
+  /** The group's version, and the hash of the release that runs it here. */
+  static final String RELEASE = "release";
+
+  /** The supported version, if it is above the group's. */
+  static final String RAISE_PENDING = "raise-pending";
+
+  /** The group's version, if this build has no code for it. */
+  static final String NO_CODE = "no-code-for-version";
+
+  private BuildRules() {}
+
+  static Map<String, String> findingsOf(RaftNode<?> node) {
+    Map<String, String> findings = new TreeMap<>();
+    MachineControl control = node.machineControl().orElse(null);
+    // A replica without state does not know the group's version, and a new group raises itself.
+    if (control == null
+        || control.settingsControl().filter(MachineControl.Settings::isNewGroup).isPresent()
+        || control.migrationControl().filter(MigrationControl::awaitsFirstRaise).isPresent()) {
+      return findings;
+    }
+    int version = control.version();
+    if (version < control.supportedVersion()) {
+      findings.put(RAISE_PENDING, Integer.toString(control.supportedVersion()));
+    }
+    if (version < control.oldestRunnableVersion()) {
+      findings.put(NO_CODE, Integer.toString(version));
+    } else if (control.runsPreviousRelease() && !"".equals(control.releaseHash(version))) {
+      findings.put(RELEASE, version + " " + control.releaseHash(version));
+    }
+    return findings;
+  }
+
+  /** For a replica that does not run on the host of this node; empty if its build is not why. */
+  static Map<String, String> findingsOfFailure(RaftNode<?> node, long group) {
+    String finding = HealthAccess.wrongBuildsOf(node).get(group);
+    return finding == null
+        ? Map.of()
+        : Map.of(
+            ProblemKind.REPLICA_FAILED.toString(),
+            ReplicaReport.line("wrong build: " + finding),
+            WRONG_BUILD,
+            "");
+  }
+
+  /** As after the restore of an old backup. A shard follows its catalog's version by itself. */
+  static void findMissingCode(GroupView group) {
+    String version = group.latest.findings().get(NO_CODE);
+    int supported = pendingVersion(group.latest);
+    if (version != null && group.shard == null && group.hasLeader()) {
+      group.add(
+          ProblemKind.GROUP_BLOCKED,
+          group.hosts(each -> each.findings().containsKey(NO_CODE)),
+          "this build has no code for application version %s, and rejects commands until the raise"
+              .formatted(version),
+          new Step(Action.RAISE_VERSION, List.of(group.id), List.of(), supported, ""));
+    }
+  }
+
+  /** 0 if the replica supports no higher version than it uses. */
+  private static int pendingVersion(ReplicaReport replica) {
+    String text = replica.findings().getOrDefault(RAISE_PENDING, "");
+    return text.matches("\\d{1,9}") ? Integer.parseInt(text) : 0;
+  }
+
+  static List<String> notices(List<GroupView> groups) {
+    List<String> notices = new ArrayList<>();
+    List<Long> mixed = new ArrayList<>();
+    for (GroupView group : groups) {
+      int supported = group.current.stream().mapToInt(BuildRules::pendingVersion).min().orElse(0);
+      // While a member is down or has the old build, the deploy is not over.
+      if (supported > 0
+          && group.shard == null
+          && group.hosts(each -> true).containsAll(group.members())
+          && !group.latest.findings().containsKey(NO_CODE)) {
+        notices.add(
+            "%s: all members support application version %s, and its new code does not run yet; once no rollback is needed, run 'balsa-admin raise-version %s' (see docs/4-operate/runbook.md#raise-pending)"
+                .formatted(Step.named("group", List.of(group.id)), supported, supported));
+      }
+      if (runsSeveralReleases(group)) {
+        mixed.add(group.id);
+      }
+    }
+    if (!mixed.isEmpty()) {
+      notices.add(
+          "%s: the hosts run different builds at one application version, and may store different rows; start all with the same build (see docs/4-operate/runbook.md#wrong-build)"
+              .formatted(Step.named("group", mixed)));
+    }
+    return notices;
+  }
+
+  /** No start is refused for that among founders, after a restore, or with node.accept-release. */
+  private static boolean runsSeveralReleases(GroupView group) {
+    List<String> releases =
+        group.current.stream()
+            .map(each -> each.findings().getOrDefault(RELEASE, ""))
+            .distinct()
+            .toList();
+    return releases.stream().map(each -> each.replaceFirst(" .*", "")).distinct().count()
+        < releases.size();
+  }
+}
