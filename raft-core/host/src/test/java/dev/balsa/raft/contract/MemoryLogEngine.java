@@ -41,6 +41,9 @@ public final class MemoryLogEngine implements LogEngine {
     /** The indexes whose data is corrupt, and whether a read has found that. */
     private final TreeMap<Long, Boolean> corrupt = new TreeMap<>();
 
+    /** The entries that are possibly torn for as long as they are corrupt. */
+    private final List<EntryId> torn = new ArrayList<>();
+
     Group(SnapshotMetadata snapshot) {
       this.snapshot = snapshot;
       this.first = snapshot.index() + 1;
@@ -150,6 +153,18 @@ public final class MemoryLogEngine implements LogEngine {
   /** Corrupts the data of an entry, which is marked by the next start, read or scrub. */
   public synchronized void corrupt(long group, long index) {
     groups.get(group).corrupt.put(index, false);
+  }
+
+  /** Corrupts an entry as a power cut does that reorders its write. */
+  public synchronized void tear(long id, long index) {
+    Group group = groups.get(id);
+    group.torn.add(group.entries.get((int) (index - group.first)).id());
+    corrupt(id, index);
+  }
+
+  @Override
+  public synchronized List<EntryId> tornEntries(long id) {
+    return corruptEntries(id).stream().filter(each -> groups.get(id).torn.contains(each)).toList();
   }
 
   @Override

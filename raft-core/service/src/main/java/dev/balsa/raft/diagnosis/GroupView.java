@@ -233,7 +233,8 @@ final class GroupView {
       return step(Action.RECOVER_ALONE, host); // It runs until the others contradict it.
     }
     // The command needs a source that runs on its own log, in a release that accepts it.
-    return source.isOff() || !source.isIntact() || isOlderRelease(source)
+    boolean hasOwnLog = source.isIntact() || source.findings().containsKey(ReplicaReport.WITHDRAWN);
+    return source.isOff() || !hasOwnLog || isOlderRelease(source)
         ? step(Action.FORCE, host)
         : new Step(Action.RECOVER_FROM, List.of(), host, 0, "");
   }

@@ -25,6 +25,10 @@ public enum ProblemKind {
       "Hosts with the sharded program may not serve. Nothing is lost."),
   /** Too few voters run, reach each other, or can write. */
   NO_QUORUM("%2$s: no quorum without %1$s", "Requests fail. Nothing is lost yet."),
+  /** A power cut has left a write incomplete, and an absent voter may have it intact. */
+  TORN_WRITE(
+      "%2$s: an incomplete last write cannot be fetched or dropped without %1$s",
+      "Requests fail. Nothing is lost yet."),
   /** Too few voters have their data, because hosts have started on empty directories. */
   EMPTIED_HOSTS(
       "%2$s: no quorum, because the data is missing on %1$s",

@@ -5,6 +5,7 @@ import static dev.balsa.raft.diagnosis.ProblemKind.EMPTIED_HOSTS;
 import static dev.balsa.raft.diagnosis.ProblemKind.NO_QUORUM;
 import static dev.balsa.raft.diagnosis.ProblemKind.REPAIR_BLOCKED;
 import static dev.balsa.raft.diagnosis.ProblemKind.SHARD_LOST;
+import static dev.balsa.raft.diagnosis.ProblemKind.TORN_WRITE;
 import static dev.balsa.raft.diagnosis.ProblemKind.UNEXPECTED_REPLICA;
 
 import dev.balsa.raft.diagnosis.Step.Action;
@@ -72,7 +73,13 @@ record QuorumRules(ServiceRules service, GroupView group) {
     ReplicaReport blocked = group.furthest(each -> each.has(REPAIR_BLOCKED));
     if (!down.isEmpty()) {
       Step start = group.step(Action.START_HOSTS, down);
-      group.add(NO_QUORUM, down, describeMissingEntry(), start, group.lastResorts());
+      ReplicaReport waiting = group.furthest(ReplicaReport::needsEntry);
+      String detail =
+          waiting == null
+              ? ""
+              : "on host " + waiting.host() + ": " + waiting.detail(REPAIR_BLOCKED);
+      boolean isTorn = waiting != null && waiting.findings().containsKey(ReplicaReport.TORN);
+      group.add(isTorn ? TORN_WRITE : NO_QUORUM, down, detail, start, group.lastResorts());
     } else if (group.shard != null && !service.hasCatalogLeader) {
       return true; // Hosts start their replicas when they have the catalog.
     } else if (group.hasLeader() || (group.shard != null && group.shard.isIn(Phase.CREATING))) {
@@ -97,14 +104,6 @@ record QuorumRules(ServiceRules service, GroupView group) {
       return false;
     }
     return true;
-  }
-
-  private String describeMissingEntry() {
-    ReplicaReport waiting = group.furthest(ReplicaReport::needsEntry);
-    return waiting == null
-        ? ""
-        : "host %s waits for every voter: %s"
-            .formatted(waiting.host(), waiting.detail(REPAIR_BLOCKED));
   }
 
   /** Whether a member that is absent or cut off may have an intact copy of a corrupt entry. */

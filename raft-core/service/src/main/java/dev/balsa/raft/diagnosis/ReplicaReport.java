@@ -58,6 +58,14 @@ record ReplicaReport(
    */
   static final String NEEDS_ENTRY = "repair-needs-entry";
 
+  /**
+   * A finding: it is withdrawn in a directory that stays in use, so it can be a recovery's source.
+   */
+  static final String WITHDRAWN = "withdrawn-alone";
+
+  /** A finding beside a repair: its entries may be those of a write that a power cut has torn. */
+  static final String TORN = "repair-is-torn";
+
   private static final int MAX_DETAIL_LENGTH = 200;
 
   static ReplicaReport of(RaftNode<?> node, boolean isShard) {
@@ -170,12 +178,22 @@ record ReplicaReport(
       found.add(ProblemKind.STALE_DIRECTORY, isBlocked && hasMore, "");
       found.add(ProblemKind.REPAIR_BLOCKED, isBlocked && !hasMore, finding);
       found.add(ProblemKind.REPAIRING, !isBlocked, finding);
+      if (repair.problem().equals(ProblemKind.TORN_WRITE.toString())) {
+        found.byName.put(TORN, "");
+      }
+    }
+    if (node.isWithdrawn() && node.repairs().stream().noneMatch(ReplicaReport::concernsDirectory)) {
+      found.byName.put(WITHDRAWN, "");
     }
     if (found.byName.containsKey(ProblemKind.REPAIR_BLOCKED.toString())) {
       boolean needsEntry = node.repairs().stream().anyMatch(each -> blocksApply(each, status));
       found.byName.put(NEEDS_ENTRY, Boolean.toString(needsEntry));
     }
     return found.byName;
+  }
+
+  private static boolean concernsDirectory(RepairStatus repair) {
+    return repair.kind() == RepairStatus.Kind.STATE && repair.group() == RepairStatus.ALL_GROUPS;
   }
 
   private static boolean blocksApply(RepairStatus repair, Status status) {

@@ -318,6 +318,11 @@ public final class MemberMetrics {
         "Findings of corrupt or missing data.",
         host.corruptionsFound.value());
     counter(all, "balsa_repairs_completed", "Findings repaired.", host.repairsCompleted.value());
+    counter(
+        all,
+        "balsa_torn_writes_dropped",
+        "Last writes that a power cut left incomplete, and that were dropped.",
+        host.tornWritesDropped.value());
     counter(all, "balsa_hosts_replaced", "Voters swapped for a spare.", host.hostsReplaced.value());
     counter(
         all, "balsa_scrubbed_bytes", "Bytes verified by the scrub.", host.bytesScrubbed.value());
