@@ -242,7 +242,10 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
   public List<String> checks() {
     List<String> marks = new ArrayList<>();
     marks.add(Check.REFERENCE.madeIf(reference.hasHadData()));
-    marks.add(reference.hasInvariants() ? Check.INVARIANTS.made() : Check.MODEL.missed());
+    marks.add(
+        reference.hasInvariants()
+            ? Check.INVARIANTS.madeIf(reference.hasCheckedInvariants())
+            : Check.MODEL.missed());
     marks.add(Check.QUERIES.madeIf(reference.hasReadData()));
     marks.add(Check.STATES.madeIf(hasComparedStates));
     if (reference.hasTwin()) {
@@ -257,7 +260,12 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
       marks.add(Check.RAISE.madeIf(reference.hasRaisedOnData()));
     }
     if (!reference.hasHadData()) {
-      marks.removeAll(List.of(Check.INVARIANTS.made(), Check.TWIN.made(), Check.STATES.missed()));
+      marks.removeAll(
+          List.of(
+              Check.INVARIANTS.made(),
+              Check.INVARIANTS.missed(),
+              Check.TWIN.made(),
+              Check.STATES.missed()));
     }
     return marks;
   }

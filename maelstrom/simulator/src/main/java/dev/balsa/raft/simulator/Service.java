@@ -86,7 +86,7 @@ public interface Service<M extends StateMachine<R>, R, I, O> {
 
   /**
    * Throws an exception or an {@link AssertionError} if the state is wrong. Called after each
-   * batch, restore and restart.
+   * batch, restore and restart, but not while a kept release runs.
    */
   default void checkInvariants(M machine) {}
 

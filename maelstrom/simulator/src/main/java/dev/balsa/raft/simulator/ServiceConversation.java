@@ -15,6 +15,7 @@ import dev.balsa.raft.simulator.check.Verdict.Violation;
 import dev.balsa.raft.simulator.client.Rejection;
 import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.coverage.Check;
+import dev.balsa.raft.simulator.lint.KeptJar;
 import dev.balsa.raft.simulator.service.Conversation;
 import dev.balsa.raft.simulator.service.Instance;
 import dev.balsa.raft.simulator.service.Judgement;
@@ -95,7 +96,9 @@ final class ServiceConversation<M extends StateMachine<R>, R, I, O> implements C
 
   @Override
   public void checkInvariants(StateMachine<R> machine) {
-    service.checkInvariants(own(machine));
+    if (!KeptJar.isBeforeRaise(machine)) {
+      service.checkInvariants(own(machine));
+    }
   }
 
   @Override

@@ -65,6 +65,9 @@ public interface ShardedService<C, R, M extends TypedMachine<C, R>> {
    */
   String describeState(M machine);
 
-  /** Throws if the state is wrong. Called after each batch, restore and restart. */
+  /**
+   * Throws if the state is wrong. Called after each batch, restore and restart, but not while a
+   * kept release runs.
+   */
   default void checkInvariants(M machine) {}
 }

@@ -5,6 +5,7 @@ import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.host.Cluster;
+import dev.balsa.raft.simulator.lint.KeptJar;
 import dev.balsa.raft.simulator.nemesis.FaultKind;
 import dev.balsa.raft.simulator.nemesis.Nemesis;
 import dev.balsa.raft.simulator.sharded.Release;
@@ -69,7 +70,9 @@ public final class ShardedSimulation<R> {
         (random, shard) -> service.command(new Chance(random), shard),
         service::query,
         machine -> {
-          service.checkInvariants(machine);
+          if (!KeptJar.isBeforeRaise(machine)) {
+            service.checkInvariants(machine);
+          }
           return service.describeState(machine);
         });
   }

@@ -11,6 +11,7 @@ import dev.balsa.raft.simulator.derive.DerivedGenerator;
 import dev.balsa.raft.simulator.derive.Replacements;
 import dev.balsa.raft.simulator.lint.CallScan;
 import dev.balsa.raft.simulator.lint.CopyScan;
+import dev.balsa.raft.simulator.lint.KeptJar;
 import dev.balsa.raft.simulator.lint.SinceScan;
 import dev.balsa.raft.simulator.lint.Warning;
 import dev.balsa.raft.simulator.lint.Warnings;
@@ -63,7 +64,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Replicas are also compared by {@code state()}, or by the {@code describeState()} of a machine
  * with a database. One on the heap is also restored from a snapshot at every command. A {@code
- * Versioned} machine is raised to its version during each run; see {@link #fromVersion}.
+ * Versioned} machine is raised to its version during each run; see {@link #fromVersion}. If the
+ * machine carries a kept release, runs begin with that, as if it were passed to {@link
+ * #upgradeFrom} and its version to {@code fromVersion}.
  *
  * <p><b>Threads.</b> For one thread; runs in the calling one.
  *
@@ -136,6 +139,9 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
   /** Below this version, the machine or the old release has deleted its code. */
   private int runnableVersion;
 
+  /** That of the release that the machine runs with {@code runPreviousRelease}; 0 without one. */
+  private final int keptVersion;
+
   private @Nullable OldRelease<?, ?> oldRelease;
   private Rollout.@Nullable Code<Applied<R>> older;
   private boolean isMove;
@@ -167,6 +173,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
     this.current = new Rollout.Code<>(machines, versionOf(machines));
     this.lowestVersion = written == null ? derived.get(0).lowestVersion() : sampleLowestVersion();
     this.runnableVersion = runnableVersionOf(machines);
+    this.keptVersion = keptVersionOf(machines);
     requireCommandsFor(current.version(), "machine");
   }
 
@@ -198,6 +205,13 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
   private static int runnableVersionOf(Supplier<? extends TypedMachine<?, ?>> machines) {
     TypedMachine<?, ?> machine = machines.get();
     int version = machine.machineControl().orElseThrow().oldestRunnableVersion();
+    Reference.close(machine);
+    return version;
+  }
+
+  private static int keptVersionOf(Supplier<? extends TypedMachine<?, ?>> machines) {
+    TypedMachine<?, ?> machine = machines.get();
+    int version = KeptJar.versionIn(machine);
     Reference.close(machine);
     return version;
   }
@@ -335,7 +349,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
   /**
    * Adds a rule that must hold after each command, deadline and raise of the version; by default
    * there is none. It runs like a read, and with {@link #upgradeFrom} on the new code only, also
-   * before the raise.
+   * before the raise. With a kept release, it runs only from the raise on.
    *
    * @param name what a failure calls it
    */
@@ -386,7 +400,8 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
    * Starts all members on the previous release of the machine. Each run then upgrades them, rolls
    * them back, upgrades them again and raises the version, which runs the migrations. The old
    * code's results must equal the new code's, as their codecs store them. Queries run on the new
-   * code only, also before the raise. By default there is no upgrade.
+   * code only, also before the raise. By default there is no upgrade, unless the machine carries a
+   * kept release.
    *
    * <p>If the old machine is on the heap and the new one has a database, each run moves the members
    * once, at different log indexes, and does not roll back. Each import must then give the state
@@ -451,7 +466,9 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
   /**
    * Names the oldest application version that is still deployed. Runs then begin at that version or
    * a later one, and raise it midway, on the state that commands have built. By default a machine
-   * with migrations runs them before its first command, and so never meets its old schema.
+   * with migrations runs them before its first command, and so never meets its old schema. With a
+   * kept release, the default is that release's version, and the machine's own leaves out the
+   * upgrade.
    *
    * <p>A migration that the drawn rows refuse fails the test, unless you {@link #allow} it, as with
    * {@code "the migration to version 2 is refused"}.
@@ -471,6 +488,11 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
   }
 
   private void requireCodeFor(int version) {
+    if (keptVersion > 0 && version < runnableVersion) {
+      throw new IllegalArgumentException(
+          "fromVersion(%s) is below version %s of the kept release; remove the call, and the simulation begins with that release"
+              .formatted(version, keptVersion));
+    }
     if (version < runnableVersion) {
       throw new IllegalArgumentException(
           "fromVersion(%s) is below runsFrom(%s), where no code can run a command; pass %2$s, or keep the copy of the earlier release with runUntil"
@@ -581,7 +603,18 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
     return report.with(outcomes, warnings.drain());
   }
 
+  /** Runs after the test's own calls, which take precedence. */
+  private void maybeUpgradeFromKeptRelease() {
+    if (keptVersion == 0 || older != null || oldestVersion > keptVersion) {
+      return;
+    }
+    oldestVersion = oldestVersion == 0 ? keptVersion : oldestVersion;
+    // The new machine is never opened. Closing it could close an argument that the two share.
+    upgradeFrom(() -> KeptJar.newMachineOf(machines.get()));
+  }
+
   private void prepareGenerators() {
+    maybeUpgradeFromKeptRelease();
     if (older != null && older.version() < oldestVersion) {
       throw new IllegalArgumentException(
           "fromVersion(%s) is above version %s of the old machine; pass the deployed release to upgradeFrom"
@@ -633,7 +666,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
     M machine = machines.get();
     CallScan.scan(machine, warnings);
     SinceScan.scan(machine.machineControl().orElseThrow(), derivedCodecs, warnings);
-    CopyScan.scan(machine.machineControl().orElseThrow(), warnings);
+    CopyScan.scan(machine, warnings);
     Reference.close(machine);
   }
 

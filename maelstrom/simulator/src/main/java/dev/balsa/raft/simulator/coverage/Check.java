@@ -8,7 +8,7 @@ import org.jspecify.annotations.NullMarked;
 public enum Check {
   REFERENCE("results against a fault-free run", "no command has changed the state"),
   MODEL("business rules", "write a model"),
-  INVARIANTS("invariants", ""),
+  INVARIANTS("invariants", "they run only after the raise"),
   QUERIES("queries", "add one with query"),
   STATES("equal replicas", "give the machine a describeState method"),
   TWIN("restores at every command", ""),

@@ -243,7 +243,8 @@ public final class LocalCluster<C, R, M extends TypedMachine<C, R>> implements A
             .transport(NettyTransport.builder().bind(address).build())
             .stateMachine(machine)
             .bootstrap(members)
-            .preset();
+            .preset()
+            .options(options -> options.checkRelease(false));
     runs.put(id, new Run<>(starter.start(builder, machine), machine));
   }
 

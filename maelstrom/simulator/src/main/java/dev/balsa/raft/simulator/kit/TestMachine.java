@@ -21,6 +21,7 @@ import dev.balsa.raft.simulator.lint.Warning;
 import dev.balsa.raft.simulator.lint.Warnings;
 import dev.balsa.raft.simulator.search.LogEntry;
 import dev.balsa.raft.simulator.service.ReadCheck;
+import dev.balsa.raft.simulator.service.Reference;
 import dev.balsa.raft.simulator.service.ResultTypes;
 import dev.balsa.raft.simulator.service.SharingCheck;
 import dev.balsa.raft.simulator.service.TemporaryDirectory;
@@ -149,6 +150,32 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
     return start(commands, machines, changes, /* hasTwin= */ false);
   }
 
+  /**
+   * As {@link #start(Codec, Supplier)}, with the group at the version of the machine's previous
+   * release, as it is from a deploy until the raise. That release runs all commands and timers
+   * until {@link #raiseVersion}, so a test can try the migrations on rows of its choice.
+   *
+   * @throws IllegalArgumentException if the machine has neither a kept release nor a source copy
+   */
+  public static <C, R, M extends TypedMachine<C, R>> TestMachine<C, R, M> startBeforeRaise(
+      Codec<C> commands, Supplier<M> machines) {
+    return start(commands, () -> limitToPreviousRelease(machines.get()));
+  }
+
+  private static <M extends TypedMachine<?, ?>> M limitToPreviousRelease(M machine) {
+    MachineControl control = machine.machineControl().orElseThrow();
+    if (control.earlierReleases().isEmpty()) {
+      Reference.close(machine);
+      throw new IllegalArgumentException(
+          "%s has no previous release; keep one with 'balsa-admin keep-release', or call start"
+              .formatted(machine.getClass().getName()));
+    }
+    var previous = (StateMachine<?>) control.earlierReleases().get(0);
+    int version = previous.machineControl().orElseThrow().supportedVersion();
+    control.migrationControl().orElseThrow().limitFirstRaise(version);
+    return machine;
+  }
+
   private static <C, R, M extends TypedMachine<C, R>> TestMachine<C, R, M> start(
       Codec<C> commands,
       Supplier<M> machines,
@@ -160,6 +187,7 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
     options
         .tick(Duration.ofHours(1))
         .requestTimeout(Duration.ofHours(2))
+        .checkRelease(false)
         .loops(1)
         .applyThreads(1)
         .scrubBytesPerSecond(0)
@@ -439,8 +467,9 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
 
   /**
    * Raises the application version, which runs the migrations up to it. A machine that has
-   * migrations starts at its highest version; to test one on existing data, start the older code,
-   * and {@linkplain #restart(Supplier) restart} with the newer.
+   * migrations starts at its highest version; to test one on existing data, call {@link
+   * #startBeforeRaise}, or start the older code and {@linkplain #restart(Supplier) restart} with
+   * the newer.
    *
    * @throws dev.balsa.raft.node.RefusedException if a migration has a wrong statement, or the rows
    *     violate it

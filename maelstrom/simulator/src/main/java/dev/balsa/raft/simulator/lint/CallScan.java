@@ -82,12 +82,13 @@ public final class CallScan {
   }
 
   /**
-   * Adds a warning for each call in the machine and its copies of earlier releases, and for code
-   * that cannot be read.
+   * Adds a warning for each call in the machine and its source copies of earlier releases, and for
+   * code that cannot be read. A kept jar is left out, or a release that removes such a call would
+   * still be warned of it.
    */
   public static void scan(Object machine, Warnings warnings) {
     scanRelease(machine, warnings);
-    if (machine instanceof StateMachine<?> owner) {
+    if (machine instanceof StateMachine<?> owner && KeptJar.versionIn(owner) == 0) {
       owner.machineControl().stream()
           .flatMap(control -> control.earlierReleases().stream())
           .forEach(copy -> scanRelease(copy, warnings));

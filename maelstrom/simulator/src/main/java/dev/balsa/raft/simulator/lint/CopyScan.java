@@ -15,9 +15,11 @@ import org.jspecify.annotations.NullMarked;
 public final class CopyScan {
   private CopyScan() {}
 
-  public static void scan(MachineControl control, Warnings warnings) {
+  public static void scan(StateMachine<?> machine, Warnings warnings) {
+    MachineControl control = machine.machineControl().orElseThrow();
     List<Object> copies = control.earlierReleases();
-    if (copies.isEmpty()) {
+    // Members check a kept jar against the one that they run, and its raise skips no deployed code.
+    if (copies.isEmpty() || KeptJar.versionIn(machine) > 0) {
       return;
     }
     int copied =

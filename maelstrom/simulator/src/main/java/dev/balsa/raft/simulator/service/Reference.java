@@ -5,6 +5,7 @@ import dev.balsa.raft.health.DatabaseNotes;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.simulator.lint.KeptJar;
 import dev.balsa.raft.simulator.lint.Warning;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineContext;
@@ -71,10 +72,16 @@ public final class Reference<R, M extends TypedMachine<?, R>> implements AutoClo
 
   /**
    * The first rule that the last entry has broken, if any. Balsa's own entries are not checked:
-   * some precede a new group's migrations, whose tables a rule may need.
+   * some precede a new group's migrations, whose tables a rule may need. Neither is a state that a
+   * kept release has built, since the rules are written for the new schema and the new commands.
    */
   public Rule.@Nullable Breach firstBreach(List<Rule<M>> rules) {
-    return hasRunUserCode ? Rule.firstBreach(rules, machine) : null;
+    return areRulesDue() ? Rule.firstBreach(rules, machine) : null;
+  }
+
+  /** Whether {@link #firstBreach} checks the current state. */
+  boolean areRulesDue() {
+    return hasRunUserCode && !KeptJar.isBeforeRaise(machine);
   }
 
   public boolean hasRunUserCode() {

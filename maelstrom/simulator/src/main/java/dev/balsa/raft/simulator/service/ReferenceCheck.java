@@ -79,6 +79,7 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
   private boolean hasImportedData;
   private boolean hasReadData;
   private boolean hasRaisedOnData;
+  private boolean hasCheckedInvariants;
 
   /**
    * The reference comes from {@code machines}, and violations go to the verdict.
@@ -105,6 +106,11 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
 
   public boolean hasInvariants() {
     return !invariants.isEmpty();
+  }
+
+  /** False without invariants, and for as long as a kept release has run all commands. */
+  public boolean hasCheckedInvariants() {
+    return hasCheckedInvariants;
   }
 
   public boolean hasTwin() {
@@ -207,6 +213,7 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
   }
 
   private void checkInvariants(byte[] entry) {
+    hasCheckedInvariants |= !invariants.isEmpty() && reference.areRulesDue();
     Rule.Breach breach = reference.firstBreach(invariants);
     if (breach != null) {
       verdict.violated(
