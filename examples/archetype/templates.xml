@@ -74,7 +74,7 @@
   <target name="sqlite">
     <property name="sample" location="${templates.dir}/sqlite/src/test/java/dev/balsa/examples/sample"/>
     <java-templates from="${sample}" includes="*Api.java *Machine.java *Server.java *Client.java" to="${templates}/src/main/java"/>
-    <java-templates from="${sample}" includes="Sample*Test.java FrozenCopiesTest.java Releases.java" to="${templates}/src/test/java"/>
+    <java-templates from="${sample}" includes="Sample*Test.java" to="${templates}/src/test/java"/>
     <copy todir="${templates}/src/main/resources">
       <fileset dir="${templates.dir}/sqlite/src/test/resources" includes="db/**"/>
     </copy>

@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The next release of {@link Locks}, for docs/3-build/versions.md. It shares no class with it. */
+/**
+ * The next release of {@link Locks}, for docs/3-build/version-guards.md. It shares no class with
+ * it.
+ */
 class LocksV2 extends TypedStateMachine<LocksV2.Command, Long, LocksV2.State>
     implements Timed, Versioned {
   @Override

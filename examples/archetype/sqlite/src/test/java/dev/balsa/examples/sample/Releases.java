@@ -51,8 +51,8 @@ import javax.tools.ToolProvider;
 
 /**
  * Freezes the deployed release as a copy, which runs all commands and timers until the version is
- * raised. README.md shows how to use it. It is one file, so that {@code java} runs it without a
- * build.
+ * raised. "Source copies" in Balsa's manual shows how to use it. It is one file, so that {@code
+ * java} runs it without a build.
  *
  * <p>Each command plans all its changes before it writes any, so a refusal changes nothing.
  */
@@ -534,7 +534,7 @@ final class Releases {
       require(
           found.size() == 1,
           "one class must extend JdbcMachine or RocksMachine, and one of its constructors must begin"
-              + " with super(...), but these do: %s; see \"Application versions\" in Balsa's manual"
+              + " with super(...), but these do: %s; see \"Source copies\" in Balsa's manual"
               + " for how to make the copy by hand",
           found.stream().map(machine -> machine.source.path).toList());
       return found.get(0);

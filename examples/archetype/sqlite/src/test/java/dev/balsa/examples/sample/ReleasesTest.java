@@ -1,96 +1,81 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.sample;
 
+import static dev.balsa.examples.sample.GeneratedProject.DB;
+import static dev.balsa.examples.sample.GeneratedProject.MACHINE;
+import static dev.balsa.examples.sample.GeneratedProject.MAIN;
+import static dev.balsa.examples.sample.GeneratedProject.SIMULATION;
+import static dev.balsa.examples.sample.GeneratedProject.sqlOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
-import java.net.URL;
-import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
-import java.util.stream.Stream;
-import javax.tools.ToolProvider;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.platform.commons.support.ReflectionSupport;
 
-/** Runs {@link Releases} on the sample, with CRLF and a space in its path. It is no template. */
+/** Runs {@link Releases} on the sample. It is no template. */
 @Tag("slow")
 class ReleasesTest {
-  private static final String MAIN = "src/main/java/com/example/";
-  private static final String MACHINE = MAIN + "InventoryMachine.java";
-  private static final String SIMULATION = "src/test/java/com/example/InventorySimulationTest.java";
-  private static final String UNIT_TEST = "src/test/java/com/example/InventoryMachineTest.java";
-  private static final String DB = "src/main/resources/db/";
-
   @TempDir Path temporary;
-  private Path project;
+  private GeneratedProject project;
 
+  /** A project with a source copy lacks the calls for a kept release, and names its version. */
   @BeforeEach
   void generate() throws IOException {
-    project = temporary.resolve("my project");
-    Path sample = Path.of("src/test/java/dev/balsa/examples/sample");
-    for (String file : List.of(MAIN + "InventoryApi.java", MACHINE, SIMULATION, UNIT_TEST)) {
-      String text = Files.readString(sample.resolve(file.replaceAll(".*/Inventory", "Sample")));
-      write(
-          file,
-          text.replace("dev.balsa.examples.sample", "com.example").replace("Sample", "Inventory"));
-    }
-    String schema = "migration/V1__tables.sql";
-    write(DB + schema, Files.readString(Path.of("src/test/resources/db", schema)));
+    project = new GeneratedProject(temporary);
+    project.edit(MACHINE, "runPreviousRelease();", "");
+    project.edit(MACHINE, ".withPreviousRelease(PROTOCOL)", "");
+    project.edit(
+        SIMULATION, "Test {", "Test {\r\n  private static final int OLDEST_DEPLOYED_VERSION = 1;");
+    project.edit(
+        SIMULATION,
+        ".commands())",
+        ".commands())\r\n        .fromVersion(OLDEST_DEPLOYED_VERSION)");
   }
 
-  /** The releases of docs/3-build/versions.md, with one between them that changes only Java. */
+  /** The releases of the manual, with one between them that changes only Java. */
   @Test
   void aChainOfReleasesNeedsNoGuardsAndItsCopiesCanBeDeleted() throws Exception {
-    String[] sql =
-        Files.readString(Path.of("../../../docs/3-build/versions.md")).split("```sql", -1);
-    edit(MACHINE, "public final class", "final class");
-    edit(MACHINE, "public InventoryMachine()", "InventoryMachine()");
+    project.edit(MACHINE, "public final class", "final class");
+    project.edit(MACHINE, "public InventoryMachine()", "InventoryMachine()");
     run("freeze 1");
-    assertThat(read(MACHINE))
+    assertThat(project.read(MACHINE))
         .contains(
             """
                 super(SqlDatabase.sqlite(), PROTOCOL.commands(), PROTOCOL.results(), SQL_FILES.schema());
                 runUntil(2, new com.example.v1.InventoryMachine());
             """
                 .replace("\n", "\r\n"));
-    write(DB + "migration/V2__count_shipped.sql", sql[1].split("```", -1)[0]);
-    String unguarded =
-        """
-        update("UPDATE stock SET on_hand = on_hand - ?1, shipped = shipped + ?1 WHERE item = ?2",
-            reservation.quantity(), reservation.item());
-        """;
-    write(
-        MACHINE,
-        read(MACHINE).replaceFirst("update\\(\\s+\"UPDATE stock SET on_hand[^;]+;", unguarded));
-    assertThat(read(MACHINE)).contains("shipped + ?1");
+    project.countShippedUnits();
     run("freeze 2");
-    edit(MAIN + "InventoryApi.java", "ofMinutes(15)", "ofMinutes(30)");
+    project.edit(MAIN + "InventoryApi.java", "ofMinutes(15)", "ofMinutes(30)");
     assertThat(run("freeze 3")).contains("V4__NAME.sql");
-    write(DB + "migration/V4__limit_reserved.sql", sql[2].split("```", -1)[0]);
-    assertThat(read(SIMULATION)).containsOnlyOnce("upgradeFrom").contains("com.example.v3.");
-    runTest("InventorySimulationTest", "passesTheQuickSearch");
+    project.write(DB + "migration/V4__limit_reserved.sql", sqlOf("5-reference/releases.md"));
+    assertThat(project.read(SIMULATION))
+        .containsOnlyOnce("upgradeFrom")
+        .contains("com.example.v3.");
+    project.runTest("InventorySimulationTest", "passesTheQuickSearch");
 
     assertRefused("delete 2", "the copy of version 1 is older");
     run("delete 1");
-    assertThat(read(MAIN + "v2/InventoryMachine.java")).contains("runsFrom(2);");
+    assertThat(project.read(MAIN + "v2/InventoryMachine.java")).contains("runsFrom(2);");
     run("delete 2");
     run("delete 3");
-    assertThat(read(MACHINE)).contains("runsFrom(4);").doesNotContain("runUntil(");
-    assertThat(read(SIMULATION)).contains("VERSION = 4;").doesNotContain("upgradeFrom");
-    assertThat(contents().keySet()).noneMatch(file -> file.toString().matches(".*\\bv\\d\\b.*"));
+    assertThat(project.read(MACHINE)).contains("runsFrom(4);").doesNotContain("runUntil(");
+    assertThat(project.read(SIMULATION)).contains("VERSION = 4;").doesNotContain("upgradeFrom");
+    assertThat(project.contents().keySet())
+        .noneMatch(file -> file.toString().matches(".*\\bv\\d\\b.*"));
 
     run("freeze 4");
-    assertThat(read(MAIN + "v4/InventoryMachine.java")).contains("runsFrom(4);", "\"db/v4\"");
-    runTest("InventoryMachineTest", "aReservationSurvivesARestartAndShipsOnce", "close");
+    assertThat(project.read(MAIN + "v4/InventoryMachine.java"))
+        .contains("runsFrom(4);", "\"db/v4\"");
+    project.runTest("InventoryMachineTest", "aReservationSurvivesARestartAndShipsOnce", "close");
   }
 
   @Test
@@ -106,34 +91,37 @@ class ReleasesTest {
           static final String STORED = "com.example.InventoryApi in db/migration, é";
         }
         """;
-    write(MAIN + "rules/Prices.java", helper.formatted(""));
-    write("src/main/java/com/examples/Shared.java", "package com.examples; public class Shared {}");
-    write("src/main/resources/com/example/rules/prices.txt", "7");
+    project.write(MAIN + "rules/Prices.java", helper.formatted(""));
+    project.write(
+        "src/main/java/com/examples/Shared.java", "package com.examples; public class Shared {}");
+    project.write("src/main/resources/com/example/rules/prices.txt", "7");
 
     assertThat(run("freeze 1")).contains("outside the package: com.examples.Shared");
 
-    assertThat(read(MAIN + "v1/rules/Prices.java"))
+    assertThat(project.read(MAIN + "v1/rules/Prices.java"))
         .endsWith(helper.formatted(".v1").replace("\n", "\r\n"));
-    assertThat(read("src/main/resources/com/example/v1/rules/prices.txt")).isEqualTo("7");
+    assertThat(project.read("src/main/resources/com/example/v1/rules/prices.txt")).isEqualTo("7");
   }
 
   @Test
   void anEditedCopyIsFoundUntilItIsAccepted() throws IOException {
     run("freeze 1");
-    edit(MAIN + "v1/InventoryApi.java", "\r\n", "\n");
-    new Releases(project).requireUnchangedCopies();
+    project.edit(MAIN + "v1/InventoryApi.java", "\r\n", "\n");
+    new Releases(project.root).requireUnchangedCopies();
 
-    edit(MAIN + "v1/InventoryApi.java", "ofMinutes(15)", "ofMinutes(30)");
-    Files.move(project.resolve(DB + "v1/V1__tables.sql"), project.resolve(DB + "v1/V2__new.sql"));
+    project.edit(MAIN + "v1/InventoryApi.java", "ofMinutes(15)", "ofMinutes(30)");
+    Files.move(
+        project.root.resolve(DB + "v1/V1__tables.sql"),
+        project.root.resolve(DB + "v1/V2__new.sql"));
     for (String command : List.of("freeze 2", "delete 1")) {
       assertRefused(command, "v1/InventoryApi.java", "v1/V1__tables.sql", "v1/V2__new.sql");
     }
     run("accept 1");
-    new Releases(project).requireUnchangedCopies();
+    new Releases(project.root).requireUnchangedCopies();
 
-    write(MAIN + "v1/.notes", "no checksum covers a hidden file");
+    project.write(MAIN + "v1/.notes", "no checksum covers a hidden file");
     assertThat(run("delete 1")).contains("Kept ", ".notes");
-    assertThat(project.resolve(MAIN + "v1").toFile().list()).containsExactly(".notes");
+    assertThat(project.root.resolve(MAIN + "v1").toFile().list()).containsExactly(".notes");
   }
 
   @Test
@@ -145,76 +133,35 @@ class ReleasesTest {
     assertRefusedWith(MAIN + "Broken.java", "class {", "Broken.java:1");
     assertRefusedWith(MAIN + "Moved.java", "package other;", "not in the folder of its package");
     assertRefusedWith(
-        MAIN + "Other.java", read(MACHINE).replace("InventoryMachine", "Other"), "one class must");
+        MAIN + "Other.java",
+        project.read(MACHINE).replace("InventoryMachine", "Other"),
+        "one class must");
 
     run("freeze 1");
     assertRefused("freeze 1", "version 1 is already frozen");
-    write(MAIN + "User.java", "package com.example; import com.example.v1.InventoryApi;");
+    project.write(MAIN + "User.java", "package com.example; import com.example.v1.InventoryApi;");
     assertRefused("delete 1", "User.java still uses com.example.v1");
-    edit(MACHINE, "SQL_FILES.latestVersion()", "VERSION");
+    project.edit(MACHINE, "SQL_FILES.latestVersion()", "VERSION");
     assertRefused("freeze 2", "must return a number");
-    edit(MACHINE, "\"db/migration\"", "FOLDER");
+    project.edit(MACHINE, "\"db/migration\"", "FOLDER");
     assertRefused("freeze 2", "string literal");
   }
 
   private void assertRefusedWith(String file, String text, String message) throws IOException {
-    write(file, text);
+    project.write(file, text);
     assertRefused("freeze 1", message);
-    Files.delete(project.resolve(file));
+    Files.delete(project.root.resolve(file));
   }
 
   private void assertRefused(String command, String... message) throws IOException {
-    Map<Path, String> before = contents();
+    Map<Path, String> before = project.contents();
     assertThatThrownBy(() -> run(command))
         .isInstanceOf(Releases.Refusal.class)
         .hasMessageContainingAll(message);
-    assertThat(contents()).isEqualTo(before);
-  }
-
-  private void runTest(String name, String... methods) throws Exception {
-    Path classes = Files.createTempDirectory(temporary, "classes");
-    List<String> arguments = new ArrayList<>(List.of("-proc:none", "-d", classes.toString()));
-    for (Path file : contents().keySet()) {
-      if (file.toString().endsWith(".java")) {
-        arguments.add(project.resolve(file).toString());
-      }
-    }
-    var compiler = ToolProvider.getSystemJavaCompiler();
-    assertThat(compiler.run(null, null, null, arguments.toArray(String[]::new))).isZero();
-    URL[] path = {classes.toUri().toURL(), project.resolve("src/main/resources").toUri().toURL()};
-    try (var loader = new URLClassLoader(path, getClass().getClassLoader())) {
-      Object test = ReflectionSupport.newInstance(loader.loadClass("com.example." + name));
-      for (String method : methods) {
-        ReflectionSupport.invokeMethod(test.getClass().getDeclaredMethod(method), test);
-      }
-    }
+    assertThat(project.contents()).isEqualTo(before);
   }
 
   private String run(String command) throws IOException {
-    return String.join("\n", new Releases(project).run(command.split(" ", -1)));
-  }
-
-  private Map<Path, String> contents() throws IOException {
-    Map<Path, String> contents = new TreeMap<>();
-    try (Stream<Path> paths = Files.walk(project)) {
-      for (Path file : paths.filter(Files::isRegularFile).toList()) {
-        contents.put(project.relativize(file), Files.readString(file));
-      }
-    }
-    return contents;
-  }
-
-  private String read(String file) throws IOException {
-    return Files.readString(project.resolve(file));
-  }
-
-  private void write(String file, String text) throws IOException {
-    Files.createDirectories(project.resolve(file).getParent());
-    Files.writeString(project.resolve(file), text.replaceAll("\\R", "\r\n"));
-  }
-
-  private void edit(String file, String from, String to) throws IOException {
-    assertThat(read(file)).contains(from);
-    Files.writeString(project.resolve(file), read(file).replace(from, to));
+    return String.join("\n", new Releases(project.root).run(command.split(" ", -1)));
   }
 }

@@ -48,14 +48,16 @@ import java.util.Optional;
  *       exception halts the service.
  * </ul>
  *
- * <p>Once a release is deployed, freeze it before you edit this package, as README.md shows.
+ * <p>Once a release is deployed, the next one must carry it, as README.md shows.
  *
  * <p>Balsa makes one call at a time, so the methods need no locks.
  */
 public final class SampleMachine extends JdbcMachine<Command, Result> implements Timed, Versioned {
   /** Answers all queries. Mark one that reads many rows as a report, or commands wait for it. */
   public static final QueryHandler<SampleMachine, Query, Result> QUERIES =
-      QueryHandler.of(SampleMachine::answer).withReport(GetTotals.class, SampleMachine::totals);
+      QueryHandler.of(SampleMachine::answer)
+          .withReport(GetTotals.class, SampleMachine::totals)
+          .withPreviousRelease(PROTOCOL);
 
   private static final MigrationFiles SQL_FILES =
       MigrationFiles.load(SampleMachine.class, "db/migration");
@@ -68,9 +70,11 @@ public final class SampleMachine extends JdbcMachine<Command, Result> implements
 
   public SampleMachine() {
     super(SqlDatabase.sqlite(), PROTOCOL.commands(), PROTOCOL.results(), SQL_FILES.schema());
+    // Until the version is raised, the kept release runs all commands and timers.
+    runPreviousRelease();
   }
 
-  /** The number of the newest SQL file. Balsa uses that of runUntil or runsFrom if it is higher. */
+  /** The number of the newest SQL file. Balsa uses the kept release's plus 1 if that is higher. */
   @Override
   public int supportedVersion() {
     return SQL_FILES.latestVersion();

@@ -10,15 +10,10 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Sends commands and queries that the simulator derives from their records, so a new one needs no
- * change here. A failure prints the few steps that cause it.
+ * change here. A failure prints the few steps that cause it. Once the project has a kept release,
+ * runs also upgrade from that.
  */
 class SampleSimulationTest {
-  /**
-   * Runs begin at this version, since a cluster keeps it until you raise it. Deleting a frozen copy
-   * with {@link Releases} increases it.
-   */
-  private static final int OLDEST_DEPLOYED_VERSION = 1;
-
   /** Runs sequences of commands on the machine alone, which is fast enough for every edit. */
   @Test
   void passesTheQuickSearch() {
@@ -35,7 +30,6 @@ class SampleSimulationTest {
   /** The simulator knows no business rules, so state each as an invariant. */
   private static TypedSimulation<Command, Result, SampleMachine> simulation() {
     return Simulation.of(SampleMachine::new, SampleApi.PROTOCOL.commands())
-        .fromVersion(OLDEST_DEPLOYED_VERSION)
         .queries(SampleMachine.QUERIES::answer, SampleApi.PROTOCOL.queries())
         .invariant(
             "reserved is the sum of the reservations, and at most the units on hand",
