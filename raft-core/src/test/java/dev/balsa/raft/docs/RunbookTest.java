@@ -25,7 +25,11 @@ class RunbookTest {
         .containsExactlyInAnyOrderElementsOf(
             Stream.concat(
                     NAMES.stream(),
-                    Stream.of("Slow calls", "Replicated time is ahead", "Undo a bad command"))
+                    Stream.of(
+                        "Slow calls",
+                        "Replicated time is ahead",
+                        "Undo a bad command",
+                        "Releases of your service"))
                 .toList());
   }
 
