@@ -61,6 +61,7 @@ final class Bounds {
   private boolean leases;
   private LeaseReads leaseChange;
   private boolean corrupts;
+  private boolean tears;
   private boolean promises = true;
   private boolean successor;
   private boolean unbound;
@@ -95,6 +96,7 @@ final class Bounds {
     copy.leases = leases;
     copy.leaseChange = leaseChange;
     copy.corrupts = corrupts;
+    copy.tears = tears;
     copy.promises = promises;
     copy.successor = successor;
     copy.unbound = unbound;
@@ -133,6 +135,21 @@ final class Bounds {
     Bounds copy = with(Event.REPAIR, count);
     copy.corrupts = true;
     return copy;
+  }
+
+  /**
+   * The same, but a crash may tear the first command of a write. One command that was durable may
+   * become corrupt too, and its member takes that for a torn one. With only one such mistake, every
+   * committed entry has a copy that is not in doubt, so none may be lost.
+   */
+  Bounds withTornWrites() {
+    Bounds copy = withCorruptEntries(1);
+    copy.tears = true;
+    return copy;
+  }
+
+  boolean tears() {
+    return tears;
   }
 
   /** The same in timed mode with lease reads, and with so many steps of {@link LeaseModel} time. */
@@ -324,6 +341,7 @@ final class Bounds {
         + (lateApplies ? ", late applies" : "")
         + (forwards ? ", forwarding" : "")
         + (corrupts ? ", corrupt entries" : "")
+        + (tears ? ", torn writes" : "")
         + (timed ? ", timed" : "")
         + (leases ? ", leases" : "")
         + (successor ? ", a successor" : "")

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.explorer;
 
+import dev.balsa.raft.model.Persist;
+import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.RawNode;
 import dev.balsa.raft.message.AppendEntriesResponse;
 import dev.balsa.raft.message.Message;
@@ -50,17 +52,33 @@ final class Corruption {
     return argument == COPY ? "stores a copy" : "finds corruption at " + argument;
   }
 
-  static void apply(int argument, RawNode node, FullLog disk, FullLog view) {
+  static void apply(int argument, RawNode node, FullLog disk, FullLog view, Bounds bounds) {
     EntryId corrupt = argument == COPY ? null : disk.image().entry(argument).id();
     disk.corrupt(corrupt);
     view.corrupt(corrupt);
-    report(node, disk);
+    report(node, disk, bounds);
+  }
+
+  /** Null if the write has none. */
+  static EntryId firstCommand(Persist write) {
+    return write.entries().stream()
+        .filter(entry -> entry.type() == EntryType.NORMAL)
+        .map(Entry::id)
+        .findFirst()
+        .orElse(null);
+  }
+
+  private static boolean isTorn(FullLog log, Bounds bounds) {
+    return bounds.tears()
+        && log.corrupt() != null
+        && log.image().entry(log.corrupt().index()).type() == EntryType.NORMAL;
   }
 
   /** Does what a host does when the log engine's marks have changed. */
-  static void report(RawNode node, FullLog disk) {
+  static void report(RawNode node, FullLog disk, Bounds bounds) {
     EntryId corrupt = disk.corrupt();
     node.setCorruptEntries(corrupt == null ? List.of() : List.of(corrupt), corrupt != null);
+    node.setTornEntries(isTorn(disk, bounds) ? List.of(corrupt) : List.of(), bounds.tears());
     for (long consumer = 0; corrupt == null && consumer <= 4; consumer++) {
       // Ends the reads that met the entry.
       node.onFetched(new FetchRequest(consumer, new IndexRange(1, 0), 1), List.of());
@@ -86,12 +104,13 @@ final class Corruption {
   }
 
   /** Checks a Ready of a member whose state machine was given everything up to {@code given}. */
-  static void check(Ready ready, Status status, FullLog view, long given) {
+  static void check(Ready ready, Status status, FullLog view, long given, Bounds bounds) {
     EntryId corrupt = view.corrupt();
     if (corrupt == null || corrupt.index() <= Math.max(given, status.snapshotIndex())) {
       return;
     }
-    if (status.role() != RoleType.FOLLOWER) {
+    boolean mayCampaign = isTorn(view, bounds) && status.role() != RoleType.LEADER;
+    if (status.role() != RoleType.FOLLOWER && !mayCampaign) {
       throw new SafetyViolation("Corrupt Entry: is " + status.role() + " without " + corrupt);
     }
     for (Message message : ready.messagesAfterPersist()) {

@@ -32,6 +32,9 @@ public record Expedition(String core, Bounds bounds, List<String> prologue, Stri
   static final Bounds TWO_FORWARDS =
       Bounds.of(2, 1).with(Event.PROPOSAL, 2).with(Event.DUPLICATION, 1).withForwarding();
 
+  static final Bounds TORN =
+      Bounds.of(3, 2).withTornWrites().with(Event.PROPOSAL, 1).with(Event.CRASH, 2);
+
   private static final String MIX = "Foundings Never Mix";
 
   /** All of them. */
@@ -198,6 +201,9 @@ public record Expedition(String core, Bounds bounds, List<String> prologue, Stri
             Bounds.of(3, 2).withCorruptEntries(1),
             elected(),
             "Leader Completeness"),
+        new Expedition("torn-quorum", TORN, commandCommitted(), "Leader Completeness"),
+        new Expedition("torn-kept", TORN, commandTornOnTwo(), "Corrupt Entry"),
+        new Expedition("torn-any-candidate", TORN, commandCommitted(), "Leader Completeness"),
         new Expedition(
             "successor-votes", UNBOUND_SUCCESSOR, committedWithOriginal(), "Leader Completeness"),
         new Expedition(
@@ -317,6 +323,29 @@ public record Expedition(String core, Bounds bounds, List<String> prologue, Stri
   /** 1 leads term 1 and has committed its no-op with 2; everybody knows of the term. */
   static List<String> elected() {
     return lines(elect(1, 2, 1), replicate(1, 2, "t1 append after 0/0"), hears(3, 1, 1));
+  }
+
+  /** All three hold the first entry of term 1, and 1 has a command that it has not stored yet. */
+  private static List<String> commandProposed() {
+    return lines(elected(), replicate(1, 3, "t1 append after 0/0"), List.of("1 proposes a"));
+  }
+
+  /** 1 has committed a command with 2, which does not know that. 3 lacks it. */
+  static List<String> commandCommitted() {
+    return lines(
+        commandProposed(),
+        List.of("1 persists"),
+        replicate(1, 2, "t1 append after 1/1 [1/2=a]"));
+  }
+
+  /** A power cut has torn a command on 1 and 2. 3 lacks it. */
+  static List<String> commandTornOnTwo() {
+    return lines(
+        commandProposed(),
+        List.of(
+            "2 receives from 1 t1 append after 1/1 [1/2=a]",
+            "1 crashes and keeps all but a command",
+            "2 crashes and keeps all but a command"));
   }
 
   /** {@code member} hears of the term from a candidate and does not elect it, or does in vain. */

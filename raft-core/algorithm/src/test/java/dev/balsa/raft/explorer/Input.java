@@ -40,6 +40,9 @@ enum Input {
   /** Added to the argument of a crash that also keeps the next write's hard state, and no more. */
   static final int HARD_STATE_ONLY = 2 * TORN;
 
+  /** Added to the argument of a crash that also keeps the next write, but not its first command. */
+  static final int REORDERED = 3 * TORN;
+
   static final int ARGUMENT_BITS = 24;
   private static final Input[] ALL = values();
 

@@ -99,7 +99,7 @@ final class Turn {
       node.setFoundingId(self.id() << 8 | diskNumber << 4 | found.hardState().term());
     }
     if (disk.corrupt() != null) {
-      Corruption.report(node, disk);
+      Corruption.report(node, disk, bounds);
     }
   }
 
@@ -136,7 +136,11 @@ final class Turn {
     for (Ready ready : before.writes().subList(0, kept)) {
       left.write(ready.persist(), before.files());
     }
-    if (argument >= Input.HARD_STATE_ONLY) {
+    if (argument >= Input.REORDERED) {
+      Persist reordered = before.writes().get(kept).persist();
+      left.write(reordered, before.files());
+      left.corrupt(Corruption.firstCommand(reordered));
+    } else if (argument >= Input.HARD_STATE_ONLY) {
       left.write(before.writes().get(kept).persist().hardState());
     } else if (argument >= Input.TORN) {
       Persist torn = before.writes().get(kept).persist();
@@ -239,7 +243,7 @@ final class Turn {
     if (argument == 0) {
       node.restoreFromLeader();
     } else {
-      Corruption.apply(argument, node, disk, view);
+      Corruption.apply(argument, node, disk, view, bounds);
     }
   }
 
@@ -277,7 +281,7 @@ final class Turn {
     boolean wasCorrupt = disk.corrupt() != null;
     disk.write(done.persist(), files);
     if (wasCorrupt && disk.corrupt() == null) {
-      Corruption.report(node, disk);
+      Corruption.report(node, disk, bounds);
     }
     for (Message message : done.messagesAfterPersist()) {
       send(message);
@@ -310,7 +314,7 @@ final class Turn {
         FoundingChecks.requireNoConflict(ready.violations());
       }
       Corruption.check(
-          ready, now, view, batches.isEmpty() ? now.appliedIndex() : batches.peekLast());
+          ready, now, view, batches.isEmpty() ? now.appliedIndex() : batches.peekLast(), bounds);
       reads.addAll(ready.reads());
       giveToMachine(ready, now);
       if (ready.snapshotFetch() != null) {

@@ -57,7 +57,8 @@ final class Words {
           + vote.lastLog()
           + " commit "
           + vote.commit()
-          + (vote.leadershipTransfer() ? " by transfer" : "");
+          + (vote.leadershipTransfer() ? " by transfer" : "")
+          + (vote.needsAllVotes() ? " dropping up to " + vote.droppedUpTo() : "");
     } else if (message instanceof RequestVoteResponse vote) {
       return (vote.granted() ? "" : "no ")
           + (vote.preVote() ? "pre-vote" : "vote")

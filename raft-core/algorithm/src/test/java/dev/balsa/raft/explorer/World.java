@@ -93,7 +93,8 @@ final class World {
     }
     if (!member.facts().leads()) {
       // A pre-candidate could ask without end, and no two states would be the same.
-      boolean mayCampaign = member.facts().follows() || !bounds.isTimed();
+      boolean mayCampaign = 
+          member.facts().follows() || (!bounds.isTimed() && member.disk().corrupt() == null);
       if (mayCampaign && member.facts().term() < bounds.terms()) {
         visitor.accept(at | Input.CAMPAIGN.code(0));
       }
@@ -146,11 +147,18 @@ final class World {
         if (kept < writes && mayKeepHardStateOnly(member.writes().get(kept).persist())) {
           visitor.accept(at | Input.CRASH.code(kept + Input.HARD_STATE_ONLY));
         }
+        if (kept < writes && mayReorder(member, member.writes().get(kept).persist())) {
+          visitor.accept(at | Input.CRASH.code(kept + Input.REORDERED));
+        }
       }
     }
     if (member.spare().swaps() < bounds.swapsOf(position + 1)) {
       visitor.accept(at | Input.SWAP.code(0));
     }
+  }
+
+  private boolean mayReorder(Member member, Persist write) {
+    return bounds.tears() && member.disk().corrupt() == null && Corruption.firstCommand(write) != null;
   }
 
   private static boolean mayKeepHardStateOnly(Persist write) {
@@ -332,6 +340,9 @@ final class World {
   }
 
   private static String describeTear(int argument) {
+    if (argument >= Input.REORDERED) {
+      return " all but a command of the write after ";
+    }
     if (argument >= Input.HARD_STATE_ONLY) {
       return " only the hard state of the write after ";
     }
