@@ -298,6 +298,20 @@ final class SegmentScanner {
         : null;
   }
 
+  /**
+   * If the {@link Kind#BATCH} at this offset is the last one and lacks only its trailer, the sector
+   * that completes it; the batch then has no {@link #problem}. Otherwise null.
+   */
+  @Nullable ByteBuffer missingTrailer(long offset) throws IOException {
+    if (hasTrailer || !isBodyIntact || findBlock(other, offset + sector) >= 0 || hasUnreadable()) {
+      return null;
+    }
+    problem = null;
+    ByteBuffer whole = ByteBuffer.allocate(batch.limit());
+    block.writeTrailer(whole, whole.limit() - sector, mask, checksums);
+    return whole.slice(whole.limit() - sector, sector);
+  }
+
   /** Whether a complete batch could be at this {@link Kind#END}, with both blocks unreadable. */
   boolean mayHideBatch(long offset) throws IOException {
     if (lastUnreadable <= offset) {
