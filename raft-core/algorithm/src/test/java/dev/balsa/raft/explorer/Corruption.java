@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.explorer;
 
-import dev.balsa.raft.model.Persist;
-import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.RawNode;
 import dev.balsa.raft.message.AppendEntriesResponse;
 import dev.balsa.raft.message.Message;
@@ -10,8 +8,10 @@ import dev.balsa.raft.message.RepairResponse;
 import dev.balsa.raft.message.Route;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.model.FetchRequest;
 import dev.balsa.raft.model.IndexRange;
+import dev.balsa.raft.model.Persist;
 import dev.balsa.raft.model.Ready;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.SnapshotMetadata;

@@ -333,9 +333,7 @@ public record Expedition(String core, Bounds bounds, List<String> prologue, Stri
   /** 1 has committed a command with 2, which does not know that. 3 lacks it. */
   static List<String> commandCommitted() {
     return lines(
-        commandProposed(),
-        List.of("1 persists"),
-        replicate(1, 2, "t1 append after 1/1 [1/2=a]"));
+        commandProposed(), List.of("1 persists"), replicate(1, 2, "t1 append after 1/1 [1/2=a]"));
   }
 
   /** A power cut has torn a command on 1 and 2. 3 lacks it. */

@@ -76,7 +76,8 @@ class ExplorerTest {
             "corrupt entries, and snapshots in their place",
             Bounds.of(3, 2).withCorruptEntries(2).with(Event.COMPACTION, 1).with(Event.CRASH, 1),
             Expedition.elected()),
-        Arguments.of("a committed command in doubt", Expedition.TORN, Expedition.commandCommitted()),
+        Arguments.of(
+            "a committed command in doubt", Expedition.TORN, Expedition.commandCommitted()),
         Arguments.of(
             "a drop, and another crash during it",
             Expedition.TORN.with(Event.CRASH, 3),

@@ -93,7 +93,7 @@ final class World {
     }
     if (!member.facts().leads()) {
       // A pre-candidate could ask without end, and no two states would be the same.
-      boolean mayCampaign = 
+      boolean mayCampaign =
           member.facts().follows() || (!bounds.isTimed() && member.disk().corrupt() == null);
       if (mayCampaign && member.facts().term() < bounds.terms()) {
         visitor.accept(at | Input.CAMPAIGN.code(0));
@@ -158,7 +158,9 @@ final class World {
   }
 
   private boolean mayReorder(Member member, Persist write) {
-    return bounds.tears() && member.disk().corrupt() == null && Corruption.firstCommand(write) != null;
+    return bounds.tears()
+        && member.disk().corrupt() == null
+        && Corruption.firstCommand(write) != null;
   }
 
   private static boolean mayKeepHardStateOnly(Persist write) {

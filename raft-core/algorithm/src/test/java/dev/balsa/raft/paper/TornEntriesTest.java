@@ -108,7 +108,8 @@ class TornEntriesTest {
     assertThat(cluster.settle().count(RoleType.LEADER)).isZero();
 
     cluster.elect(1);
-    assertThat(cluster.nodes()).allSatisfy(each -> assertThat(each.logTerms()).endsWith(2, node.term()).hasSize(3));
+    assertThat(cluster.nodes())
+        .allSatisfy(each -> assertThat(each.logTerms()).endsWith(2, node.term()).hasSize(3));
     assertThat(node.commit()).isEqualTo(3);
   }
 
@@ -213,9 +214,7 @@ class TornEntriesTest {
   @Test
   void section6_aDropNeedsTheVotersBeforeAndAfterTheSuffix() {
     for (MembershipChange change :
-        List.of(
-            MembershipChange.none().remove(3),
-            MembershipChange.none().remove(3).remove(2))) {
+        List.of(MembershipChange.none().remove(3), MembershipChange.none().remove(3).remove(2))) {
       assertNeedsEachOf(changed(change), 2, 3);
     }
     assertNeedsEachOf(TestNode.voters(1, 2), 2, 3);
@@ -251,7 +250,9 @@ class TornEntriesTest {
   @Test
   void aSilentLearnerIsAwaitedUntilTheHostStopsWaiting() {
     TestNode member = tear(withLearner(1)).campaign();
-    assertThat(member.takeSent(RequestVote.class)).extracting(Message::to).containsExactly(2L, 3L, 4L);
+    assertThat(member.takeSent(RequestVote.class))
+        .extracting(Message::to)
+        .containsExactly(2L, 3L, 4L);
     member.receive(member.peer(2).preVotes(3, true), member.peer(3).preVotes(3, true));
     assertThat(member.role()).isEqualTo(RoleType.PRE_CANDIDATE);
 

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.wal.power;
+
+import dev.balsa.raft.wal.sim.IoObserver.Operation;
+import dev.balsa.raft.wal.sim.SimulatedFileSystem;
+import dev.balsa.raft.wal.sim.UnsyncedChange;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.IntPredicate;
+
+/** Copies a disk just before the next sync of its log, so that a test can cut the power there. */
+final class LastWrite {
+  private SimulatedFileSystem unsynced;
+
+  LastWrite(SimulatedFileSystem disk) {
+    disk.observe(
+        (operation, path, count) -> {
+          if (unsynced == null && operation == Operation.FORCE && isSegment(path)) {
+            unsynced = disk.copy();
+          }
+        });
+  }
+
+  private static boolean isSegment(Path path) {
+    return path.toString().endsWith(".wal");
+  }
+
+  boolean hasBegun() {
+    return unsynced != null;
+  }
+
+  /** The write's sectors; the last one is its trailer. */
+  int sectors() {
+    return changes().size();
+  }
+
+  private List<UnsyncedChange> changes() {
+    return unsynced.unsynced().stream().filter(change -> isSegment(change.path())).toList();
+  }
+
+  /** The disk after a power cut that stores these sectors of the write, counted from 0. */
+  SimulatedFileSystem storing(IntPredicate isStored) {
+    List<UnsyncedChange> sectors = changes();
+    SimulatedFileSystem disk = unsynced.copy();
+    disk.crash(
+        change ->
+            sectors.contains(change) && isStored.test(sectors.indexOf(change))
+                ? change.bytes()
+                : 0);
+    return disk;
+  }
+
+  /** A letter names what is stored: All, None, or all but the First sector or the Records. */
+  SimulatedFileSystem storing(char layout) {
+    return storing(
+        sector ->
+            switch (layout) {
+              case 'A' -> true;
+              case 'N' -> false;
+              case 'F' -> sector != 0;
+              case 'R' -> sector != sectors() - 2;
+              default -> throw new IllegalArgumentException("layout " + layout);
+            });
+  }
+}
