@@ -194,7 +194,12 @@ public final class HostReport {
     problems.forEach(
         (id, problem) -> {
           if (view.host().find(id).isEmpty()) {
-            replicas.put(id, ReplicaReport.notRunning(id, self, problem));
+            Map<String, String> wrongBuild = BuildRules.findingsOfFailure(shards.catalog(), id);
+            replicas.put(
+                id,
+                wrongBuild.isEmpty()
+                    ? ReplicaReport.notRunning(id, self, problem)
+                    : ReplicaReport.notRunning(id, self, wrongBuild));
           }
         });
     List<ShardReport> rows = view.rows().stream().map(ShardReport::of).toList();

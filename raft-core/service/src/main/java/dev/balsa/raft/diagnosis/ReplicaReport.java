@@ -104,8 +104,15 @@ record ReplicaReport(
 
   /** A replica that does not run; {@code problem} is empty while it starts. */
   static ReplicaReport notRunning(long group, long host, String problem) {
-    Map<String, String> findings =
-        problem.isEmpty() ? Map.of() : Map.of(ProblemKind.REPLICA_FAILED.toString(), line(problem));
+    return notRunning(
+        group,
+        host,
+        problem.isEmpty()
+            ? Map.of()
+            : Map.of(ProblemKind.REPLICA_FAILED.toString(), line(problem)));
+  }
+
+  static ReplicaReport notRunning(long group, long host, Map<String, String> findings) {
     return new ReplicaReport(
         group,
         host,
@@ -155,6 +162,7 @@ record ReplicaReport(
       found.byName.putAll(StorageRules.findingsOf(HealthAccess.notesOf(node)));
       found.byName.putAll(ProgressRules.findingsOf(node));
       found.byName.putAll(ReplicaNotices.findingsOf(node));
+      found.byName.putAll(BuildRules.findingsOf(node));
       found.byName.putAll(isShard ? Map.of() : CallNotices.findingsOf(node));
       found.add(
           ProblemKind.REPLICAS_DIFFER,
@@ -168,6 +176,7 @@ record ReplicaReport(
     found.add(ProblemKind.MEMBER_REMOVED, state == NodeState.REMOVED && !isShard, "");
     if (state == NodeState.FAILED && halt == null) {
       found.add(ProblemKind.REPLICA_FAILED, true, "");
+      found.byName.putAll(BuildRules.findingsOfFailure(node, node.group()));
       // It may hold the only copy of acknowledged writes, so it must not be told to replace itself.
       found.addIfIn(problems, ProblemKind.STALE_DIRECTORY, "");
     }

@@ -23,7 +23,15 @@ record ReplicaRules(ServiceRules service, GroupView group) {
   void findLocalFaults() {
     new StorageRules(service, group).findFaults();
     for (ReplicaReport each : group.current) {
-      if (each.has(REPLICA_FAILED)) {
+      if (each.findings().containsKey(BuildRules.WRONG_BUILD)) {
+        // Neither a restart of the replica nor a new copy of its state would help.
+        List<Long> host = List.of(each.host());
+        group.add(
+            REPLICA_FAILED,
+            host,
+            each.detail(REPLICA_FAILED),
+            group.step(Action.DEPLOY_BUILD, host));
+      } else if (each.has(REPLICA_FAILED)) {
         addRestart(REPLICA_FAILED, each);
       }
     }

@@ -59,6 +59,8 @@ public record Step(Action action, List<Long> groups, List<Long> hosts, long numb
     RECOVER_OWN_GROUP("call RaftHost.planRecovery and recover for group %2$s"),
     RESTORE_CLUSTER("restore a backup into a new cluster; see 'balsa-admin help restore'"),
     REPEAT_COPY("if no tool is running, repeat 'balsa-admin create %2$s --from SOURCE' for %1$s"),
+    DEPLOY_BUILD(
+        "restart %s with the build that the other hosts run; the log there shows how to mend a new build"),
     STATUS("status"),
     RECOVER("recover %2$s"),
     RECOVER_FROM("recover %2$s --from %1$s"),

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.control;
+
+import dev.balsa.raft.node.context.GroupCore;
+import dev.balsa.raft.node.context.GroupPart;
+import dev.balsa.raft.spi.MachineControl;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * For a machine that runs its previous release: lets a member with an empty log begin with a
+ * checkpoint. The log may begin at a version for which that member has no code, and only a
+ * checkpoint names the release that the group runs.
+ *
+ * <p><b>Threads.</b> The loop's alone.
+ */
+@NullMarked
+public final class EmptyPeerSnapshots implements GroupPart {
+  private final GroupCore core;
+  private final MachineControl.Settings settings;
+  private boolean isOn;
+
+  public EmptyPeerSnapshots(GroupCore core, MachineControl.Settings settings) {
+    this.core = core;
+    this.settings = settings;
+  }
+
+  @Override
+  public void beforeInputs() {
+    // The founders need the first entries, since there is no state to send yet.
+    if (!isOn && !settings.isNewGroup()) {
+      isOn = true;
+      core.requireSnapshotForEmptyPeers();
+    }
+  }
+}
