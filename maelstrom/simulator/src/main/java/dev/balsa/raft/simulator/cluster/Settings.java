@@ -72,6 +72,7 @@ public final class Settings {
     SeededRandom pool = chance.fork("apply pool settings");
     int applyThreads = pool.oneIn(4) ? (int) pool.between(2, 4) : 1;
     return NodeOptions.builder()
+        .checkRelease(false)
         .tick(Duration.ofNanos(TICK_NANOS))
         .electionTicks(electionTicks)
         .heartbeatTicks((int) own.between(electionTicks / 5, electionTicks / 2))

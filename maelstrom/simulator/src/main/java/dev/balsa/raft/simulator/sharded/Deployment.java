@@ -115,6 +115,7 @@ public final class Deployment<R> extends Cluster<Server<R>> {
 
   private static NodeOptions drawOptions(SeededRandom settings, Set<Feature> features) {
     return with(features, NodeOptions.builder())
+        .checkRelease(false)
         .tick(Duration.ofMillis(20))
         .electionTicks(10)
         .heartbeatTicks(3)
