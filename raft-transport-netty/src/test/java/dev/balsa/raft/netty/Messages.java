@@ -68,7 +68,7 @@ final class Messages {
     Route route = new Route(memberId(), memberId(), founding(), flag());
     long term = anyLong();
     return switch (type) {
-      case REQUEST_VOTE -> new RequestVote(route, term, flag(), id(), id(), flag());
+      case REQUEST_VOTE -> new RequestVote(route, term, flag(), id(), id(), flag(), id());
       case REQUEST_VOTE_RESPONSE -> new RequestVoteResponse(route, term, flag(), flag(), id());
       case APPEND_ENTRIES -> append(route, term);
       case APPEND_ENTRIES_RESPONSE ->

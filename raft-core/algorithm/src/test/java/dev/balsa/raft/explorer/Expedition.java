@@ -202,7 +202,7 @@ public record Expedition(String core, Bounds bounds, List<String> prologue, Stri
             elected(),
             "Leader Completeness"),
         new Expedition("torn-quorum", TORN, commandCommitted(), "Leader Completeness"),
-        new Expedition("torn-kept", TORN, commandTornOnTwo(), "Corrupt Entry"),
+        new Expedition("torn-kept", TORN, dropBegun(), "Corrupt Entry"),
         new Expedition("torn-any-candidate", TORN, commandCommitted(), "Leader Completeness"),
         new Expedition(
             "successor-votes", UNBOUND_SUCCESSOR, committedWithOriginal(), "Leader Completeness"),
@@ -337,13 +337,26 @@ public record Expedition(String core, Bounds bounds, List<String> prologue, Stri
   }
 
   /** A power cut has torn a command on 1 and 2. 3 lacks it. */
-  static List<String> commandTornOnTwo() {
+  private static List<String> commandTornOnTwo() {
     return lines(
         commandProposed(),
         List.of(
             "2 receives from 1 t1 append after 1/1 [1/2=a]",
             "1 crashes and keeps all but a command",
             "2 crashes and keeps all but a command"));
+  }
+
+  /** After {@link #commandTornOnTwo}, 1 has all pre-votes for the drop, and asks for votes. */
+  static List<String> dropBegun() {
+    return lines(
+        commandTornOnTwo(),
+        List.of(
+            "1 campaigns",
+            "2 receives from 1 t2 PreVote",
+            "3 receives from 1 t2 PreVote",
+            "1 receives from 2 t2 pre-vote",
+            "1 receives from 3 t2 pre-vote",
+            "1 persists"));
   }
 
   /** {@code member} hears of the term from a candidate and does not elect it, or does in vain. */

@@ -81,7 +81,7 @@ class ExplorerTest {
         Arguments.of(
             "a drop, and another crash during it",
             Expedition.TORN.with(Event.CRASH, 3),
-            Expedition.commandTornOnTwo()),
+            Expedition.dropBegun()),
         Arguments.of(
             "a lease, a transfer and a crash",
             Expedition.LEASES

@@ -111,7 +111,7 @@ final class Turn {
     boolean isSuccessor = bounds.hasSuccessor() && id == bounds.members();
     MemberId self = isSuccessor ? Bounds.SUCCESSOR : TestNode.memberId(id);
     Turn turn = new Turn(bounds, self, emptyDisk(bounds, isSuccessor), Map.of(), SpareDisk.NONE);
-    turn.settle();
+    turn.settle(turn.node.status());
     return turn.outcome();
   }
 
@@ -182,7 +182,7 @@ final class Turn {
         turn = new Turn(bounds, before);
         turn.apply(Input.of(input), argument, message, content);
       }
-      turn.settle();
+      turn.settle(restarts ? turn.node.status() : before.node().status());
       turn.checkAfter(before, restarts);
     } catch (IllegalStateException | IllegalArgumentException | IndexOutOfBoundsException e) {
       throw new SafetyViolation("No Failure: the member stops: " + e);
@@ -297,8 +297,8 @@ final class Turn {
   }
 
   /** Carries out Readys until there are none but for what waits for the disk. */
-  private void settle() {
-    Status before = node.status();
+  private void settle(Status beforeInput) {
+    Status before = beforeInput;
     for (int turns = 0; node.hasReady(); turns++) {
       if (turns == MAX_READYS) {
         throw new SafetyViolation("No Failure: Readys without end");

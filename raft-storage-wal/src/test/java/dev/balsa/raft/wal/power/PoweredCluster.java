@@ -118,7 +118,7 @@ final class PoweredCluster {
     }
     startAll();
     tick(4 * TIMEOUT);
-    for (long id = voters + 1; id <= voters + learners; id++) {
+    for (long id = voters + 1L; id <= voters + learners; id++) {
       await(
           leader()
               .node
