@@ -35,7 +35,7 @@ import java.util.function.Supplier;
 
 /**
  * A library user's service, which the compatibility tests run with the jars of different builds. It
- * may use only the API of c2f0d16d, except in the request "conflict". Groups with an odd id run a
+ * may use only the API of c2f0d16d, except in the request "conflict" and in {@link RepairRequests}. Groups with an odd id run a
  * {@link MemoryTotal}, the others a {@link DurableTotal}.
  *
  * <p>Arguments: {@code export DIR FILE}, {@code force DIR}, {@code restore FILE GROUP}, or {@code
@@ -182,7 +182,7 @@ public final class ServiceProgram {
         yield receipt(
             client.proposeInSession(number(words, 2), sequence, sequence - 1, Amount.of(1)));
       }
-      default -> throw new IllegalArgumentException("unknown request " + words[0]);
+      default -> RepairRequests.answer(node, words);
     };
   }
 

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.compatibility;
+
+import static dev.balsa.compatibility.PowerCut.Stored.ALL;
+import static dev.balsa.compatibility.PowerCut.Stored.ONLY_THE_LAST_SECTOR;
+import static dev.balsa.compatibility.PowerCut.Stored.NOTHING;
+import static dev.balsa.raft.waiting.Waits.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.compatibility.PowerCut.Stored;
+import dev.balsa.raft.diagnosis.Diagnosis;
+import dev.balsa.raft.diagnosis.HostReport;
+import dev.balsa.raft.diagnosis.Problem;
+import dev.balsa.raft.diagnosis.Step;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * A power cut reorders the last write of members of ffd1af3b, which are then upgraded or rolled back. It is the last release that takes such a write for corruption.
+ */
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class PowerCutIT {
+  private static final Build OLD = Build.RELEASE_FFD1AF3B;
+  private static final Build NEW = Build.THIS_JVM;
+  private static final Stored TORN = ONLY_THE_LAST_SECTOR;
+  private static final int ANSWERED = 5;
+
+  private static List<String> addresses;
+  private static PowerCut inACommand;
+  private static PowerCut inAConfiguration;
+
+  private List<ServiceMember> members;
+
+  @BeforeAll
+  static void recordWrites(@TempDir Path home) throws IOException {
+    addresses = ServiceMember.freeAddresses(3);
+    Path live = home.resolve("live");
+    List<ServiceMember> members = ServiceMember.cluster(live, addresses);
+    try {
+      for (ServiceMember member : members) {
+        member.start(OLD);
+        member.call("create 1");
+      }
+      members.forEach(member -> ShardService.await(member, "level 1", "" + OLD.featureLevel()));
+      for (int i = 1; i <= ANSWERED; i++) {
+        members.get(0).call("add-once 1 answered-" + i);
+      }
+      inACommand = PowerCut.during("add-once 1 last", members, live, home.resolve("command"));
+      String addLearner = "add-learner 1 4 " + ServiceMember.freeAddresses(1).get(0);
+      inAConfiguration = PowerCut.during(addLearner, members, live, home.resolve("configuration"));
+    } finally {
+      members.forEach(ServiceMember::kill);
+    }
+  }
+
+  @BeforeEach
+  void chooseDirectories(@TempDir Path home) throws IOException {
+    members = ServiceMember.cluster(home, addresses);
+  }
+
+  @AfterEach
+  void killMembers() {
+    members.forEach(ServiceMember::kill);
+  }
+
+  private void cutPower(PowerCut cut, Stored... stored) throws IOException {
+    for (int i = 0; i < stored.length; i++) {
+      cut.leave(members.get(i), stored[i]);
+    }
+  }
+
+  /** Stops all members, and starts the first ones on these builds. */
+  private void restart(Build... builds) throws IOException {
+    killMembers();
+    for (int i = 0; i < builds.length; i++) {
+      members.get(i).start(builds[i]);
+    }
+  }
+
+  private void awaitOnAll(String repairs) {
+    members.stream()
+        .filter(ServiceMember::isUp)
+        .forEach(member -> ShardService.await(member, "repairs 1", repairs));
+  }
+
+  /** Adds one command to this many, and waits until no member repairs anything. */
+  private void assertServes(int commands) {
+    String receipt = members.get(0).call("add-once 1 after-" + commands);
+    assertThat(receipt).startsWith(commands + 1 + " at ");
+    members.forEach(member -> assertThat(member.call("read 1")).startsWith(commands + 1 + " "));
+    awaitOnAll("[]");
+  }
+
+  private static void assertKeepsTheTornWrite(ServiceMember member) throws IOException {
+    try (Stream<Path> files = Files.walk(member.directory())) {
+      assertThat(files.filter(file -> file.toString().endsWith(".torn"))).hasSize(1);
+    }
+  }
+
+  private List<Step.Action> advice() throws IOException {
+    List<HostReport> reports = new ArrayList<>();
+    for (ServiceMember member : members) {
+      reports.add(HostReport.decode(Base64.getDecoder().decode(member.call("report 1"))));
+    }
+    Problem problem = Diagnosis.of(reports, List.of()).problems().get(0);
+    return Stream.concat(problem.steps().stream(), problem.alternatives().stream())
+        .map(Step::action)
+        .toList();
+  }
+
+  @Test
+  void anOldMemberThatLacksTheWriteGrantsTheDrop() throws IOException {
+    cutPower(inACommand, TORN, TORN, NOTHING);
+    restart(NEW, NEW, OLD);
+    assertServes(ANSWERED);
+  }
+
+  @Test
+  void anOldMemberThatHasTheWriteSuppliesIt() throws IOException {
+    cutPower(inACommand, TORN, TORN, ALL);
+    restart(NEW, NEW);
+    awaitOnAll("[ENTRIES BLOCKED]");
+    members.get(2).start(OLD);
+    assertServes(ANSWERED + 1);
+  }
+
+  /** The old release leaves no sign that the write was the last one. */
+  @Test
+  void aTornWriteThatTheOldReleaseOpensFirstNeedsAnUpgradeAndARecovery() throws IOException {
+    cutPower(inACommand, TORN, TORN, TORN);
+    restart(NEW, NEW, OLD);
+    awaitOnAll("[ENTRIES BLOCKED]");
+    assertThat(advice()).containsExactly(Step.Action.UPGRADE_HOSTS);
+
+    members.get(2).kill();
+    members.get(2).start(NEW);
+    awaitOnAll("[ENTRIES BLOCKED]");
+    await("the advice to recover", () -> advice().equals(List.of(Step.Action.RECOVER)));
+    assertThat(members.get(0).call("recover 1")).isEqualTo("ok");
+    assertServes(ANSWERED);
+  }
+
+  @Test
+  void aRollbackBeforeTheDropWaitsAndOneAfterItServes() throws IOException {
+    cutPower(inACommand, TORN, TORN, TORN);
+    for (ServiceMember member : members) {
+      member.start(Build.CURRENT);
+      member.kill();
+      assertKeepsTheTornWrite(member);
+    }
+    restart(OLD, OLD, OLD);
+    awaitOnAll("[ENTRIES BLOCKED]");
+
+    restart(Build.CURRENT, NEW, NEW);
+    assertServes(ANSWERED);
+
+    restart(OLD, OLD, OLD);
+    assertServes(ANSWERED + 1);
+    assertKeepsTheTornWrite(members.get(0));
+  }
+
+  /** The start discards such a write, and withdraws the replica, which the release understands. */
+  @Test
+  void theOldReleaseResumesAfterADiscardedConfiguration() throws IOException {
+    cutPower(inAConfiguration, TORN, TORN, TORN);
+    for (ServiceMember member : members) {
+      member.start(NEW);
+      member.kill();
+      assertKeepsTheTornWrite(member);
+    }
+    restart(OLD, OLD);
+    awaitOnAll("[STATE BLOCKED]");
+    members.get(2).start(NEW);
+    assertServes(ANSWERED + 1);
+  }
+}

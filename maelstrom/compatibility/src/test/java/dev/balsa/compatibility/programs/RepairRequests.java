@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.compatibility.programs;
+
+import dev.balsa.raft.diagnosis.HostReport;
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftNode;
+import java.util.Base64;
+
+/** The requests of {@link ServiceProgram} about repairs. It may use only the API of ffd1af3b. */
+final class RepairRequests {
+  private RepairRequests() {}
+
+  static Object answer(RaftNode<?> node, String[] words) {
+    RaftHost host = node.host();
+    return switch (words[0]) {
+      case "repairs" ->
+          node.repairs().stream().map(each -> each.kind() + " " + each.phase()).toList();
+      case "report" -> Base64.getEncoder().encodeToString(HostReport.of(node).encode());
+      case "add-learner" -> {
+        // The note makes the entry too long for the copy in its batch's trailer.
+        Member learner = Member.of(Long.parseLong(words[2]), words[3] + "\n" + "x".repeat(5_000));
+        node.requestMembershipChange(MembershipChange.none().addLearner(learner)).join();
+        yield "ok";
+      }
+      case "recover" -> {
+        host.planRecovery(node.group(), 0).thenCompose(host::recover).join();
+        yield "ok";
+      }
+      default -> throw new IllegalArgumentException("unknown request " + words[0]);
+    };
+  }
+}
