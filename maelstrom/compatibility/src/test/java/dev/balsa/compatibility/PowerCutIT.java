@@ -2,8 +2,8 @@
 package dev.balsa.compatibility;
 
 import static dev.balsa.compatibility.PowerCut.Stored.ALL;
-import static dev.balsa.compatibility.PowerCut.Stored.ONLY_THE_LAST_SECTOR;
 import static dev.balsa.compatibility.PowerCut.Stored.NOTHING;
+import static dev.balsa.compatibility.PowerCut.Stored.ONLY_THE_LAST_SECTOR;
 import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -27,7 +27,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A power cut reorders the last write of members of ffd1af3b, which are then upgraded or rolled back. It is the last release that takes such a write for corruption.
+ * A power cut reorders the last write of members of ffd1af3b, which are then upgraded or rolled
+ * back. It is the last release that takes such a write for corruption.
  */
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class PowerCutIT {

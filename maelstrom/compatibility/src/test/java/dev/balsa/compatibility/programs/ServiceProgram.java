@@ -35,8 +35,8 @@ import java.util.function.Supplier;
 
 /**
  * A library user's service, which the compatibility tests run with the jars of different builds. It
- * may use only the API of c2f0d16d, except in the request "conflict" and in {@link RepairRequests}. Groups with an odd id run a
- * {@link MemoryTotal}, the others a {@link DurableTotal}.
+ * may use only the API of c2f0d16d, except in the request "conflict" and in {@link RepairRequests}.
+ * Groups with an odd id run a {@link MemoryTotal}, the others a {@link DurableTotal}.
  *
  * <p>Arguments: {@code export DIR FILE}, {@code force DIR}, {@code restore FILE GROUP}, or {@code
  * serve DIR ID MEMBER...}. The last answers each line of its input with one line, and stops at the

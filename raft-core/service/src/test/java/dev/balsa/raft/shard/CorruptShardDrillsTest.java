@@ -11,14 +11,14 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Follows the advice for a shard, or the catalog, of which no replica has an entry intact. */
 class CorruptShardDrillsTest {
   private static final long SHARD = 8;
   private static final List<Long> ALL = List.of(1L, 2L, 3L, 4L);
 
-  private final Hosts hosts = new Hosts().begin();
+  private final Hosts hosts = new Hosts();
 
   /** Returns the index of the command. */
   private long add(long amount) {
@@ -26,6 +26,7 @@ class CorruptShardDrillsTest {
   }
 
   private void createShard() {
+    hosts.begin();
     hosts.await(hosts.on(1).create(SHARD, Set.of(1L, 2L, 3L)));
     add(1);
     hosts.run(1_000);
@@ -59,8 +60,9 @@ class CorruptShardDrillsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void aShardKeepsTheEntriesBeforeTheCorruptOne(boolean isOnAllThree) {
+  @CsvSource({"false, 8", "true, 8", "true, 4"}) // level 4 does not record where a recovery ends
+  void aShardKeepsTheEntriesBeforeTheCorruptOne(boolean isOnAllThree, int level) {
+    hosts.featureLevel = level;
     createShard();
     if (!isOnAllThree) {
       hosts.crash(3);
@@ -75,6 +77,8 @@ class CorruptShardDrillsTest {
     assertThat(followAdvice(SHARD).warnings().get(0))
         .startsWith("entry " + corrupt + " is corrupt");
     assertTotal(11);
+    assertThat(hosts.running.get(1L).find(SHARD).orElseThrow().status().membership().featureLevel())
+        .isEqualTo(level);
   }
 
   @Test
