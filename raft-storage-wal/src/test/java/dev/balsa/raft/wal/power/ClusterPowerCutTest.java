@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.wal.power;
 
+import dev.balsa.raft.message.RequestVoteResponse;
+import dev.balsa.raft.message.Message;
+import java.util.ArrayList;
 import static dev.balsa.raft.wal.power.PoweredCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -280,6 +283,37 @@ class ClusterPowerCutTest {
       cluster.awaitService();
       assertNoAlarm();
     }
+  }
+
+  @Test
+  void aMemberThatIsStoringACopyGrantsNoDrop() {
+    cluster = new PoweredCluster(2, 1);
+    cluster.cutDuring("FFA", this::command);
+    cluster.member(1).start();
+    cluster.member(2).start();
+    cluster.tick(28 * TIMEOUT);
+    // Only member 2 gets the learner's copy, and its disk takes its time.
+    cluster.network.cut(1, 3);
+    cluster.network.cut(3, 1);
+    cluster.member(2).isDiskHeld = true;
+    List<Message> grants = new ArrayList<>();
+    cluster.network.intercept(
+        (message, deliver) -> {
+          if (message instanceof RequestVoteResponse vote && vote.from() == 2 && vote.granted()) {
+            grants.add(vote);
+          }
+          deliver.run();
+        });
+    cluster.member(3).start();
+    cluster.tick(TIMEOUT);
+    grants.clear();
+    cluster.tick(10 * TIMEOUT);
+    assertThat(grants).isEmpty();
+
+    cluster.member(2).isDiskHeld = false;
+    cluster.network.healAll();
+    cluster.awaitService();
+    assertThat(state()).contains(IN_DOUBT);
   }
 
   @Test

@@ -42,6 +42,7 @@ final class PoweredCluster {
     RaftHost host;
     RaftNode<Integer> node;
     Tally state;
+    boolean isDiskHeld;
     private MemoryTransport transport;
 
     Machine(long id) {
@@ -236,7 +237,7 @@ final class PoweredCluster {
     int work = network.deliverAll();
     for (Machine each : running()) {
       for (Agent agent : each.host.agents()) {
-        work += agent.doWork();
+        work += each.isDiskHeld && agent.name().contains("log") ? 0 : agent.doWork();
       }
     }
     return work;

@@ -245,6 +245,28 @@ class WalToolTest {
     }
   }
 
+  @Test
+  void verifySaysWhatEachKindOfStartMakesOfAReorderedWrite() throws IOException {
+    byte[] end;
+    try (Wal wal = Wal.open(config())) {
+      end = Files.readAllBytes(log.resolve(DurableEnd.NAME));
+      write(wal, 7, new Persist(null, List.of(entry(61)), null, null, true));
+    }
+    Files.write(log.resolve(DurableEnd.NAME), end);
+    byte[] bytes = Files.readAllBytes(lastSegment());
+    int batch = new String(bytes, StandardCharsets.ISO_8859_1).indexOf("command 61") & -SECTOR;
+    Arrays.fill(bytes, batch, batch + SECTOR, (byte) 0);
+    Files.write(lastSegment(), bytes);
+
+    assertThat(wal("verify", log.toString())).isOne();
+    assertThat(out)
+        .contains(
+            "on start: the member stops",
+            "with repair: the log opens, but the last write (1024 bytes at byte " + batch,
+            "dropped if no voter has an intact copy")
+        .doesNotContain("force-membership");
+  }
+
   private Path lastSegment() throws IOException {
     try (Stream<Path> files = Files.list(log)) {
       return files
