@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.wal.power;
 
-import dev.balsa.raft.message.RequestVoteResponse;
-import dev.balsa.raft.message.Message;
-import java.util.ArrayList;
 import static dev.balsa.raft.wal.power.PoweredCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.message.Message;
+import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.node.RepairStatus.Phase;
 import dev.balsa.raft.node.Tally;
 import dev.balsa.raft.wal.power.PoweredCluster.Machine;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
