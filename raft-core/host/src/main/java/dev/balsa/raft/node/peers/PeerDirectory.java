@@ -236,6 +236,32 @@ public final class PeerDirectory {
   }
 
   /**
+   * Connects to the voters of a peer's configuration that no group here knows, until {@link
+   * #forgetIntroduced}. That configuration may never commit, so it binds no directory.
+   */
+  public synchronized void introduceVoters(long group, Membership ofPeer) {
+    List<Member> unknown =
+        dialed(ofPeer).stream()
+            .filter(each -> ofPeer.isVoter(each.id()) && !addresses.containsKey(each.id()))
+            .filter(each -> each.id() != context.identity.member().id())
+            .map(each -> Member.of(each.id(), each.context()))
+            .toList();
+    if (!unknown.isEmpty()) {
+      onMembership(holderOfIntroduced(group), Membership.bootstrap(unknown));
+    }
+  }
+
+  /** Releases the peers that {@link #introduceVoters} has added for this group. */
+  public void forgetIntroduced(long group) {
+    forget(holderOfIntroduced(group));
+  }
+
+  /** No group has a negative id. */
+  private static long holderOfIntroduced(long group) {
+    return -1 - group;
+  }
+
+  /**
    * The configurations before the one in force that still count after a restart, since what
    * replaced them may not be committed. Were they forgotten, a member that is about to leave would
    * not know where it listens itself, nor could tell a stranger; yet it may be the only one who can

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.stale;
 
+import org.jspecify.annotations.Nullable;
+import dev.balsa.raft.model.Membership;
+import java.util.List;
 import static dev.balsa.raft.model.GatedFeature.WITHDRAWALS;
 
 import dev.balsa.raft.message.MemberQuery;
@@ -94,7 +97,12 @@ public final class LogComparisons {
         advance(group, open.computeIfAbsent(id, Comparison::new));
       }
     }
-    open.keySet().removeIf(id -> groups.find(id) == null || !context.directory.hasFinding(id));
+    for (long id : List.copyOf(open.keySet())) {
+      if (groups.find(id) == null || !context.directory.hasFinding(id)) {
+        open.remove(id);
+        peers.forgetIntroduced(id);
+      }
+    }
     context.transport.flush();
   }
 
@@ -122,8 +130,11 @@ public final class LogComparisons {
       }
       return;
     }
+    // A withdrawn replica takes no entries, so only its peers can name a voter that was added since.
+    Membership named = context.directory.hasFinding() ? Membership.NONE : rules.latestMembers();
+    peers.introduceVoters(id, named);
     for (long host : rules.hostsToAsk()) {
-      if (peers.supportsLevel(host, WITHDRAWALS.level())) {
+      if (peers.supportsLevel(host, WITHDRAWALS.level()) || (WITHDRAWALS.isOn(named.featureLevel()) && named.isVoter(host))) {
         comparison.poll.ask(new MemberId(host, peers.reports().incarnation(host)));
       }
     }
@@ -207,8 +218,9 @@ public final class LogComparisons {
             message.from(),
             new ResumeRules.Pair(peer, LogSummary.of(context, group.status(), peer)));
       }
-    } else if (peers.addresses().containsKey(message.from()) && withdrawals.mayResume()) {
+    } else if (mayAnswer(message.from(), group) && withdrawals.mayResume()) {
       if (group != null) {
+        peers.onStranger(message.from()); // dials a host that is in no configuration here
         send(
             id, peer.host(), message.request(), true, LogSummary.of(context, group.status(), peer));
       } else if (withdrawals.isEnabled() && !withdrawals.storedGroups().contains(id)) {
@@ -221,6 +233,11 @@ public final class LogComparisons {
       }
       context.transport.flush();
     }
+  }
+
+  /** A voter that has yet to get its first entry knows only its contacts, but all need its answer. */
+  private boolean mayAnswer(long host, @Nullable PeerGroup group) {
+    return peers.addresses().containsKey(host) || (group != null && group.status().last().index() == 0);
   }
 
   private void send(long group, MemberId to, RequestId id, boolean isAnswer, LogSummary log) {

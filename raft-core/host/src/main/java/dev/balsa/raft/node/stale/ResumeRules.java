@@ -85,6 +85,11 @@ final class ResumeRules {
     return latest.members().isSoleVoter(own.host().id());
   }
 
+  /** The configuration whose voters count. */
+  Membership latestMembers() {
+    return latest.members();
+  }
+
   boolean haveAllHostsAnswered() {
     return all.keySet().containsAll(hosts);
   }

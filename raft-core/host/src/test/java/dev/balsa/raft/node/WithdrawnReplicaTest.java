@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node;
+
+import static dev.balsa.raft.node.Tally.command;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.MembershipChange;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A replica that has discarded its last write needs the log of a voter that it does not know. */
+class WithdrawnReplicaTest {
+  private static final MembershipChange ADD_FOURTH =
+      MembershipChange.none().addVoter(Member.of(4, "m4"));
+
+  private final TestCluster cluster = new TestCluster(3, 1, options -> options.repair(true));
+  private TestMember leader;
+
+  @BeforeEach
+  void write() {
+    leader = cluster.leader();
+    cluster.tickUntilDone(leader.node().raiseFeatureLevel());
+    cluster.tickUntilDone(leader.node().propose(command("answered")));
+    cluster.tick(50);
+  }
+
+  private void startWithdrawn(TestMember member) throws IOException {
+    member.disk.store(member.disk.directoryState().withdrawing(Set.of(1L), "a discarded write"));
+    cluster.start(member.id);
+  }
+
+  private void assertAllServe() {
+    for (int i = 0; i < 30 && !cluster.all().stream().allMatch(this::isFollowing); i++) {
+      cluster.tick(10);
+    }
+    CompletableFuture<?> write = cluster.leader().node().propose(command("later"));
+    cluster.tickUntilDone(write);
+    cluster.tick(10);
+    for (TestMember member : cluster.all()) {
+      assertThat(member.machine().commands()).containsExactly("answered", "later");
+    }
+  }
+
+  private boolean isFollowing(TestMember member) {
+    return member.status().leader() != 0 && member.node().repairs().isEmpty();
+  }
+
+  @Test
+  void itResumesAfterAVoterWasAddedInItsAbsence() throws IOException {
+    TestMember away = cluster.follower();
+    cluster.crash(away.id);
+    cluster.join(4);
+    cluster.tickUntilDone(leader.node().forceMembershipChange(ADD_FOURTH));
+
+    startWithdrawn(away);
+
+    assertAllServe();
+  }
+
+  @Test
+  void aQuorumResumesIfOnlyTheLeaderStoredTheAdditionOfAVoter() throws IOException {
+    List<TestMember> followers = cluster.all().stream().filter(each -> each != leader).toList();
+    followers.forEach(each -> cluster.crash(each.id));
+    var unused = leader.node().forceMembershipChange(ADD_FOURTH);
+    cluster.settle();
+    assertThat(leader.status().membership().isVoter(4)).isTrue();
+    cluster.crash(leader.id);
+
+    // The new voter knows only the former leader.
+    TestMember added = cluster.join(4);
+    cluster.crash(4);
+    added.contacts = Members.none().and(leader.id, "m" + leader.id, "");
+    cluster.start(4);
+    cluster.start(leader.id);
+    for (TestMember follower : followers) {
+      startWithdrawn(follower);
+    }
+
+    assertAllServe();
+  }
+}
