@@ -377,6 +377,11 @@ public final class Faults {
     return firstLevel;
   }
 
+  /** With repair in every second seed. Only then can a power cut reorder the writes of a quorum. */
+  Faults withRepairInHalf() {
+    return with(mix.with(50, Feature.REPAIR));
+  }
+
   /** With the preset in every seed. It includes repair, which assumes that disks do not lie. */
   Faults withPreset() {
     Predicate<FaultKind> fits = kind -> !kind.isUndetectable();
@@ -499,6 +504,18 @@ public final class Faults {
    */
   public static Faults tornPowerCuts() {
     return everySecond(FaultKind.TORN_POWER_CUT);
+  }
+
+  /** Torn power cuts about once a second, while the membership changes. Repair is on. */
+  static Faults tornChurn() {
+    Faults cuts = tornPowerCuts();
+    Faults changes =
+        all(FaultKind.GROWTH, FaultKind.PROMOTION, FaultKind.DEMOTION, FaultKind.RESHUFFLE);
+    return new Faults(
+            cuts.enabled.or(changes.enabled),
+            (chance, horizon) ->
+                Stream.concat(cuts.plan.draw(chance, horizon), changes.plan.draw(chance, horizon)))
+        .withRepair();
   }
 
   private static Faults everySecond(FaultKind kind) {

@@ -65,6 +65,11 @@ public final class Candidacy {
     }
   }
 
+  /** The members that have granted it a vote in its latest campaign, by id. */
+  BitSet votesFor(Observed member) {
+    return votes.get(member);
+  }
+
   public void onReceived(Observed member, NodeView before, Message message) {
     if (message instanceof AppendEntriesResponse answer
         && before.isLeader()
@@ -113,7 +118,7 @@ public final class Candidacy {
     EntryId other = request.lastLog();
     boolean isBehind =
         other.term() < own.term() || other.term() == own.term() && other.index() < own.index();
-    if (granted && isBehind) {
+    if (granted && isBehind && !TornEntries.mayGrantDrop(member, view, request)) {
       verdict.violated(
           Property.CANDIDACY,
           member + " holds " + own + " and supports a log that ends at " + other);

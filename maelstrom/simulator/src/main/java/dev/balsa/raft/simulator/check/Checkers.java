@@ -35,6 +35,7 @@ public final class Checkers {
   private final Removals removals;
   private final FlushedCompaction compaction;
   private final Candidacy candidacy;
+  private final TornEntries torn;
   private final LeaderStability stability;
   private final Replies replies;
   private final Replication replication;
@@ -63,6 +64,7 @@ public final class Checkers {
     this.compaction = new FlushedCompaction(verdict, machines);
 
     this.candidacy = new Candidacy(verdict, options);
+    this.torn = new TornEntries(verdict, committed, candidacy);
     this.stability = new LeaderStability(verdict, options);
     this.replies = new Replies(verdict, options);
     this.replication = new Replication(verdict, options);
@@ -199,6 +201,7 @@ public final class Checkers {
   /** The member's core decides to say this. It leaves later, or never: see {@link #onSend}. */
   public void onSaid(Observed member, NodeView view, Message message) {
     candidacy.onSaid(member, view, message);
+    torn.onSaid(member, view, message);
     reads.onSaid(member, view, message);
     resources.onSaid(member, view, message);
     stability.onSaid(member, view, message);
@@ -210,6 +213,7 @@ public final class Checkers {
   public void onRoleChanged(Observed member, NodeView before, TraceEvent.RoleChanged now) {
     terms.onRoleChanged(member, before, now);
     candidacy.onRoleChanged(member, before, now);
+    torn.onRoleChanged(member, before, now);
     reads.onRoleChanged(member, before, now);
     resources.onRoleChanged(member, before, now);
     durability.onRoleChanged(member, before, now);

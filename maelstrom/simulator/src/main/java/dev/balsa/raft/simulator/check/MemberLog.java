@@ -3,7 +3,10 @@ package dev.balsa.raft.simulator.check;
 
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.model.HardState;
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.model.Persist;
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.model.SnapshotMetadata;
@@ -89,6 +92,17 @@ public final class MemberLog {
 
   public SnapshotMetadata snapshot() {
     return snapshot;
+  }
+
+  /** The last configuration, committed or not. */
+  public Membership lastMembership() {
+    for (long index = lastIndex(); index > snapshot.index(); index--) {
+      Entry entry = entry(index);
+      if (entry != null && entry.type() == EntryType.CONFIGURATION) {
+        return MembershipCodec.decode(entry.id(), entry.data());
+      }
+    }
+    return snapshot.membership();
   }
 
   /** The first index held; one above the last if there is none. */

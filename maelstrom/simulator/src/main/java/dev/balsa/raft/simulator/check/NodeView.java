@@ -10,6 +10,8 @@ import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.trace.TraceEvent;
 import dev.balsa.raft.trace.TraceSink;
 import java.util.ArrayDeque;
+import java.util.List;
+import java.util.function.Supplier;
 
 /**
  * One run of a member's core, as its trace tells it. Kept from event to event, so that a checker
@@ -51,6 +53,51 @@ public final class NodeView implements TraceSink {
   private Founding reportedFounding = Founding.NONE;
 
   private boolean awaitsRestore;
+  private boolean hasResumed;
+
+  // What the log engine reports, since the core's trace does not show it.
+  private Supplier<List<EntryId>> corrupt = List::of;
+  private Supplier<List<EntryId>> torn = List::of;
+
+  /** Sets where it finds the log's corrupt entries, and those of them that may be torn. */
+  public void readMarksFrom(Supplier<List<EntryId>> allCorrupt, Supplier<List<EntryId>> allTorn) {
+    corrupt = allCorrupt;
+    torn = allTorn;
+  }
+
+  /** The first torn entry of its log that it does not know to be committed; null if none is. */
+  public EntryId firstTorn() {
+    // The engine keeps the mark of a truncated entry until the truncation is written.
+    for (EntryId entry : torn.get()) {
+      if (entry.index() > commit && entry.index() <= durableIndex && holds(entry)) {
+        return entry;
+      }
+    }
+    return null;
+  }
+
+  /** Whether its first corrupt entry that is not committed follows this one, and may be torn. */
+  boolean mayDropAfter(EntryId kept) {
+    EntryId first = firstTorn();
+    return first != null
+        && first.index() == kept.index() + 1
+        && holds(kept)
+        && corrupt.get().stream()
+            .noneMatch(entry -> entry.index() > commit && entry.index() < first.index());
+  }
+
+  /** Whether it has this entry's data, or a snapshot in its place. */
+  public boolean hasIntact(EntryId entry) {
+    return entry.index() < firstIndex || (holds(entry) && !corrupt.get().contains(entry));
+  }
+
+  private boolean holds(EntryId entry) {
+    long found = -1;
+    for (EntryId run : termRuns) {
+      found = run.index() <= entry.index() ? run.term() : found;
+    }
+    return entry.index() <= lastIndex && found == entry.term();
+  }
 
   /** Whether the member has declared its state corrupt, and has not been restored since. */
   public boolean awaitsRestore() {
@@ -81,6 +128,8 @@ public final class NodeView implements TraceSink {
       }
     } else if (event instanceof TraceEvent.Forgot forgot) {
       forgotten = forgot.last();
+    } else if (event instanceof TraceEvent.Resumed) {
+      hasResumed = true;
     } else if (event instanceof TraceEvent.TransferAsked) {
       transferAskedAt = ticks;
     } else if (event instanceof TraceEvent.SnapshotAsked asked) {
@@ -308,6 +357,11 @@ public final class NodeView implements TraceSink {
           "%s term %d leader %d log %d..%d durable %d commit %d applied %d",
           role, term, leader, firstIndex, lastIndex, durableIndex, commit, applied);
     }
+  }
+
+  /** Whether it was withdrawn, and has resumed after a comparison of the logs. */
+  boolean hasResumed() {
+    return hasResumed;
   }
 
   /** The end of a log that the member has deleted or lost, and must still respect in votes. */

@@ -221,9 +221,12 @@ public final class MemberRepair {
 
   /** It campaigns while its log has these marks. As leader it could neither send nor apply them. */
   void onCampaign(NodeView view, List<EntryId> corrupt) {
+    // A candidate may drop its log from a torn entry on. It has done so before it leads.
+    EntryId torn = view.firstTorn();
     for (EntryId entry : corrupt) {
       long index = entry.index();
       if (index > view.commit()
+          && (torn == null || index < torn.index())
           && index <= view.durableIndex()
           && reported.stream().anyMatch(range -> range.first() <= index && index <= range.last())) {
         world.violated(Property.CANDIDACY, member.observed() + " campaigns with corrupt " + entry);

@@ -64,13 +64,14 @@ public record RepairOracle(World<?> world) {
         return false;
       }
       for (EntryId entry : disk.corrupt()) {
-        if (sources.stream().noneMatch(source -> source.supplies(entry))) {
+        if (!disk.unfinished().contains(entry)
+            && sources.stream().noneMatch(source -> source.supplies(entry))) {
           return false;
         }
       }
       // At level 0 only a leader supplies entries, and a member that lacks one does not campaign.
       if (!ENTRY_REPAIR.isOn(world.configuration().featureLevel())
-          && !disk.corrupt().isEmpty()
+          && !disk.unfinished().containsAll(disk.corrupt())
           && sources.stream().noneMatch(source -> source.mayLead(disk))) {
         world.marks().on(Excuse.LEVEL_0_ENTRIES);
         return false;

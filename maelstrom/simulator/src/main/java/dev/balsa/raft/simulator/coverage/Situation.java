@@ -30,6 +30,17 @@ public enum Situation {
   QUORUM_LOST("no quorum keeps its state"),
   DATA_LOST("needed data survives nowhere"),
 
+  // Power cuts that reorder the last write.
+  REORDERING_WITHHELD("a reordered write is withheld from a member that cannot be spared"),
+  TORN_FOUND("a member has a torn entry"),
+  TORN_ON_SEVERAL("several members have torn entries at once"),
+  TORN_DROPPED("all voters drop a torn entry"),
+  TORN_DROPPED_WITH_SHARDS("all voters drop a torn entry, with shards"),
+  TORN_DROPPED_WITH_LEARNER("all voters drop a torn entry, beside a learner"),
+  TORN_DROPPED_IN_JOINT("all voters drop a torn entry, in a joint configuration"),
+  TORN_WRITE_DISCARDED("a start discards a torn write whose entries cannot be marked"),
+  CUT_IN_CURE("the power fails again before a torn entry is repaired or dropped"),
+
   // The operator profiles.
   FOUNDED_TWICE("a group is founded twice"),
   FOUNDINGS_MEET("two foundings meet"),

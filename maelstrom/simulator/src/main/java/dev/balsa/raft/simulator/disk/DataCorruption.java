@@ -2,6 +2,7 @@
 package dev.balsa.raft.simulator.disk;
 
 import dev.balsa.raft.model.Entry;
+import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.simulator.check.MemberLog;
 import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.time.SeededRandom;
@@ -11,7 +12,9 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
@@ -33,14 +36,32 @@ public final class DataCorruption {
   /** Whether something may still be corrupt. If not, the disk need not be read. */
   private boolean isPending;
 
+  /** The same for an entry that a power cut has torn, which excuses no failure. */
+  private boolean mayBeTorn;
+
+  /** The entries that were corrupted after they were durable, although they may look torn. */
+  private final Set<EntryId> corrupted = new TreeSet<>();
+
   DataCorruption(SimulatedDisk disk, DiskOwner owner) {
     this.disk = disk;
     this.owner = owner;
   }
 
-  /** Whether something may be corrupt; does not read the disk. */
+  /** Whether something may be corrupt or torn; does not read the disk. */
   public boolean isPending() {
+    return isPending || mayBeTorn;
+  }
+
+  boolean mayBeCorrupt() {
     return isPending;
+  }
+
+  void onReordered() {
+    mayBeTorn = true;
+  }
+
+  private boolean wasNeverDurable(EntryId torn) {
+    return !disk.isDoubtful() && !corrupted.contains(torn);
   }
 
   void setPending(boolean pending) {
@@ -53,17 +74,20 @@ public final class DataCorruption {
     if (acknowledged == null) {
       return null;
     }
-    if (!isPending) {
-      return new DiskContents(acknowledged, List.of(), true);
+    if (!isPending()) {
+      return new DiskContents(acknowledged, List.of(), List.of(), true);
     }
-    DiskContents found = DiskContents.read(disk.files().copy(), owner.observed());
-    isPending = found == null || !found.isIntact() || disk.isDoubtful();
+    DiskContents found =
+        DiskContents.read(disk.files().copy(), owner.observed(), this::wasNeverDurable);
+    boolean isIntact = found != null && found.isIntact() && !disk.isDoubtful();
+    isPending &= !isIntact;
+    mayBeTorn &= !isIntact;
     return found;
   }
 
   /** A last batch with corrupt data and a corrupt trailer looks like a torn write. */
   boolean hasCorruptEntries() {
-    DiskContents found = isPending ? contents() : null;
+    DiskContents found = isPending() ? contents() : null;
     return found != null && !found.corrupt().isEmpty();
   }
 
@@ -81,10 +105,17 @@ public final class DataCorruption {
         places.put(segment, place);
       }
     }
-    return !places.isEmpty()
-        && inject(
-            files -> places.forEach((file, at) -> files.flipBit(file, (long) at * Byte.SIZE + bit)),
-            isAllowed);
+    boolean isNew = corrupted.add(entry.id());
+    boolean isInjected =
+        !places.isEmpty()
+            && inject(
+                files ->
+                    places.forEach((file, at) -> files.flipBit(file, (long) at * Byte.SIZE + bit)),
+                isAllowed);
+    if (isNew && !isInjected) {
+      corrupted.remove(entry.id());
+    }
+    return isInjected;
   }
 
   /** Negative unless the data occurs exactly once: short data can look like part of a record. */
@@ -122,7 +153,7 @@ public final class DataCorruption {
   private boolean inject(Consumer<SimulatedFileSystem> fault, Predicate<DiskContents> isAllowed) {
     SimulatedFileSystem copy = disk.files().copy();
     fault.accept(copy);
-    DiskContents after = DiskContents.read(copy, owner.observed());
+    DiskContents after = DiskContents.read(copy, owner.observed(), this::wasNeverDurable);
     if (after == null || !isAllowed.test(after)) {
       return false;
     }

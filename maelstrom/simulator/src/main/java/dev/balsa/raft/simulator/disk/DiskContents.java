@@ -7,12 +7,13 @@ import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.simulator.check.MemberLog;
 import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.time.SeededRandom;
+import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.SnapshotStore;
-import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.sim.CrashMode;
 import dev.balsa.raft.wal.sim.SimulatedFileSystem;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -21,28 +22,34 @@ import org.jspecify.annotations.Nullable;
  *
  * @param log with the original entries in place of the corrupt ones
  * @param corrupt the entries whose term and index are known, and whose data is not
+ * @param unfinished those of them that a power cut tore before they were durable here
  * @param hasSnapshot whether the snapshot that the log begins with is intact, or none is needed
  */
 @NullMarked
-public record DiskContents(MemberLog log, List<EntryId> corrupt, boolean hasSnapshot) {
+public record DiskContents(
+    MemberLog log, List<EntryId> corrupt, List<EntryId> unfinished, boolean hasSnapshot) {
   /** Reads a copy of a disk, and changes it. Null if the log has lost its state, or is empty. */
-  static @Nullable DiskContents read(SimulatedFileSystem copy, Observed member) {
+  static @Nullable DiskContents read(
+      SimulatedFileSystem copy, Observed member, Predicate<EntryId> wasNeverDurable) {
     copy.crash(CrashMode.KEEP_ALL, SeededRandom.ofSeed(0));
     copy.limitCapacity(Long.MAX_VALUE);
-    try (Wal wal = Wal.open(SimulatedDisk.config(copy).withRepair(true))) {
+    try (LogEngine wal = SimulatedDisk.openCopy(SimulatedDisk.config(copy).withRepair(true))) {
       RecoveredLog found = wal.recover(Observed.GROUP);
       if (found == null) {
         return null;
       }
       MemberLog log = ObservedLogEngine.read(wal, member, found);
       return new DiskContents(
-          log, wal.corruptEntries(Observed.GROUP), isIntact(wal, found.snapshot().id()));
+          log,
+          wal.corruptEntries(Observed.GROUP),
+          wal.tornEntries(Observed.GROUP).stream().filter(wasNeverDurable).toList(),
+          isIntact(wal, found.snapshot().id()));
     } catch (IOException e) {
       return null;
     }
   }
 
-  private static boolean isIntact(Wal wal, EntryId snapshot) {
+  private static boolean isIntact(LogEngine wal, EntryId snapshot) {
     try {
       readSnapshot(wal, Observed.GROUP, snapshot);
       return true;
@@ -52,7 +59,7 @@ public record DiskContents(MemberLog log, List<EntryId> corrupt, boolean hasSnap
   }
 
   /** Empty at index 0; throws if it is missing or corrupt. */
-  public static byte[] readSnapshot(Wal wal, long group, EntryId id) throws IOException {
+  public static byte[] readSnapshot(LogEngine wal, long group, EntryId id) throws IOException {
     if (id.index() == 0) {
       return new byte[0];
     }

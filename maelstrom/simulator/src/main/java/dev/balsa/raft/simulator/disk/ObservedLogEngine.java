@@ -71,6 +71,7 @@ public final class ObservedLogEngine implements LogEngine, Watch.Storage {
     if (!isService(group)) {
       watches.put(group, new Watch(group, groups, this));
     }
+    watch(group).view().readMarksFrom(() -> corruptEntries(group), () -> tornEntries(group));
     return watch(group);
   }
 
@@ -97,6 +98,11 @@ public final class ObservedLogEngine implements LogEngine, Watch.Storage {
   @Override
   public Entry read(long group, long index) {
     try {
+      for (EntryId marked : corruptEntries(group)) {
+        if (marked.index() == index) {
+          return original(logs().get(group), marked);
+        }
+      }
       return delegate.read(group, new IndexRange(index, index), Integer.MAX_VALUE).get(0);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -130,6 +136,11 @@ public final class ObservedLogEngine implements LogEngine, Watch.Storage {
         .filter(entry -> entry != null && entry.id().equals(id))
         .findAny()
         .orElseThrow(() -> new IOException("the log names " + id + ", which was never written"));
+  }
+
+  /** Whether a replica has a torn entry that is neither repaired nor dropped yet. */
+  public boolean hasTornEntry() {
+    return watches.values().stream().anyMatch(watch -> watch.view().firstTorn() != null);
   }
 
   /** Whether a write has begun that has not ended. */
@@ -334,6 +345,16 @@ public final class ObservedLogEngine implements LogEngine, Watch.Storage {
   @Override
   public List<EntryId> corruptEntries(long group) {
     return delegate.corruptEntries(group);
+  }
+
+  @Override
+  public List<EntryId> tornEntries(long group) {
+    return delegate.tornEntries(group);
+  }
+
+  @Override
+  public long tornWritesDropped() {
+    return delegate.tornWritesDropped();
   }
 
   @Override

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.disk;
 
+import static dev.balsa.raft.model.GatedFeature.WITHDRAWALS;
+
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeOptions;
@@ -10,12 +12,15 @@ import dev.balsa.raft.simulator.check.MemberLog;
 import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
+import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.Marks;
+import dev.balsa.raft.simulator.coverage.Situation;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.simulator.time.Trace;
 import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.LogDirectory;
 import dev.balsa.raft.spi.LogEngine;
+import dev.balsa.raft.spi.StateLostException;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.raft.wal.fs.FileSystem;
@@ -31,6 +36,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.function.ObjLongConsumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * A member's disk, on which the real write-ahead log stands.
@@ -442,7 +448,13 @@ public final class SimulatedDisk {
   public CrashMode crash(CrashMode wanted) {
     CrashMode mode = crashed ? crashMode : wanted;
     boolean isInTheMidst = crashed || !volume.unsynced.isEmpty();
-    if (isInTheMidst && reorders(mode) && !mayAil(Ailment.TORN)) {
+    boolean isReordered = isInTheMidst && reorders(mode);
+    if (isReordered && owner.repairs() && !isDoubtful() && !needsHigherLevel(mode)) {
+      // No ailment excuses anything here: the member has to start, and to keep its log.
+      data.onReordered();
+      volume.wasReordered = true;
+    } else if (isReordered && !mayAil(Ailment.TORN)) {
+      marks.on(Situation.REORDERING_WITHHELD);
       mode = CrashMode.KEEP_PREFIX;
     }
     heal();
@@ -453,7 +465,11 @@ public final class SimulatedDisk {
     }
     marks.onCrash(mode);
     trace.note("crash", member, mode.ordinal(), mode.toString());
-    files.crash(mode, chance);
+    if (isReordered && owner.repairs()) {
+      reorder(files, mode, chance);
+    } else {
+      files.crash(mode, chance);
+    }
     if (isDoubtful()) {
       // Else the cache would hide what is on the disk, and the next start would find it whole.
       files.dropCaches();
@@ -463,11 +479,46 @@ public final class SimulatedDisk {
 
   /**
    * A power cut in the midst of a write can leave the write's end on the disk and not its
-   * beginning. That looks like damage to something that was acknowledged, and the log is to stop
-   * rather than guess.
+   * beginning. That looks like damage to something that was acknowledged. Without repair the log is
+   * to stop rather than guess, so then it happens only to a member that can be spared.
    */
   private static boolean reorders(CrashMode mode) {
     return mode == CrashMode.KEEP_SUBSET || mode == CrashMode.TEAR_SECTORS;
+  }
+
+  private static void reorder(SimulatedFileSystem target, CrashMode mode, SeededRandom random) {
+    if (mode == CrashMode.KEEP_SUBSET && random.oneIn(2)) {
+      // The worst order: the last sector is stored, and most of the earlier ones are not.
+      int last = target.unsynced().size() - 1;
+      target.crash(piece -> piece.number() == last || random.oneIn(3) ? piece.bytes() : 0);
+    } else {
+      target.crash(mode, random);
+    }
+  }
+
+  /**
+   * Whether this cut leaves a write that a start has to discard, in a log below the feature level
+   * that allows it. The member then loses its state, and the seed is counted as excused.
+   */
+  private boolean needsHigherLevel(CrashMode mode) {
+    if (Stream.concat(Stream.of(owner.observed()), volume.logs.values().stream())
+        .map(Observed::acknowledged)
+        .anyMatch(log -> log != null && WITHDRAWALS.isOn(log.lastMembership().featureLevel()))) {
+      return false;
+    }
+    SimulatedFileSystem copy = files.copy();
+    copy.limitCapacity(Long.MAX_VALUE);
+    reorder(copy, mode, chance.copy());
+    WalConfig config = config(copy).withRepair(true);
+    try {
+      if (Wal.isFormatted(config)) {
+        Wal.open(config).close();
+      }
+      return false;
+    } catch (IOException e) {
+      marks.on(Excuse.DISCARD_NEEDS_LEVEL);
+      return true;
+    }
   }
 
   // ---------------------------------------------------------------- what a disk is not to do
@@ -568,6 +619,11 @@ public final class SimulatedDisk {
     return hasFailed || isSmall;
   }
 
+  /** Whether the power has failed at an I/O, and the crash has yet to take effect. */
+  public boolean hasLostPower() {
+    return crashed;
+  }
+
   /** Whether an I/O has failed since the log was opened, for which the member may stop. */
   public boolean hasFailed() {
     return hasFailed;
@@ -579,7 +635,7 @@ public final class SimulatedDisk {
         .anyMatch(
             cause ->
                 volume.ailments.stream().anyMatch(ailment -> ailment.isToldBy(cause))
-                    || (data.isPending() && cause instanceof CorruptDataException));
+                    || (data.mayBeCorrupt() && cause instanceof CorruptDataException));
   }
 
   /**
@@ -592,7 +648,7 @@ public final class SimulatedDisk {
       if (!Wal.isFormatted(config)) {
         return null;
       }
-      try (Wal wal = Wal.open(config)) {
+      try (LogEngine wal = openCopy(config)) {
         RecoveredLog recovered = wal.recover(Observed.GROUP);
         return recovered == null ? null : ObservedLogEngine.read(wal, owner.observed(), recovered);
       }
@@ -601,6 +657,16 @@ public final class SimulatedDisk {
           Property.DURABILITY,
           "the disk of member " + member + " cannot be read: " + Verdict.describe(e));
       return null;
+    }
+  }
+
+  /** Opens a copy of a disk as a start would. If its state is lost, the log is empty or throws. */
+  public static LogEngine openCopy(WalConfig config) throws IOException {
+    try {
+      return Wal.open(config);
+    } catch (StateLostException e) {
+      // Only a host's start discards a torn write of a group with other members.
+      return Wal.in(config, SeededRandom.ofSeed(0)).open();
     }
   }
 

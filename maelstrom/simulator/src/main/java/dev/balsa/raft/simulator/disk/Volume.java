@@ -29,6 +29,9 @@ public class Volume {
   /** By group: what its log has promised. */
   final Map<Long, Observed> logs = new TreeMap<>();
 
+  /** Whether a power cut has ever reordered a write here, with repair on. */
+  boolean wasReordered;
+
   String cluster;
 
   /** The id for which an empty one is formatted; 0 if it follows from the founders. */
@@ -68,6 +71,10 @@ public class Volume {
 
   public final long member() {
     return member;
+  }
+
+  public final boolean wasReordered() {
+    return wasReordered;
   }
 
   public final String cluster() {

@@ -128,6 +128,10 @@ public final class MemberFaults {
 
   /** Everybody dies at once, and something of what was not synced is on the disks. */
   public static Runnable tornPowerCut(Cluster<?> world, SeededRandom chance) {
+    if (world.repairs() && chance.fork("several disks").oneIn(2)) {
+      new TornWriteFaults(world, chance).begin();
+      return Fault.BY_ITSELF;
+    }
     CrashMode[] modes = CrashMode.values();
     cutPower(world, chance, modes[1 + chance.below(modes.length - 1)]);
     return Fault.BY_ITSELF;

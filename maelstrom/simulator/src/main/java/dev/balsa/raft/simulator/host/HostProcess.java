@@ -10,6 +10,7 @@ import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.coverage.Excuse;
+import dev.balsa.raft.simulator.coverage.Situation;
 import dev.balsa.raft.simulator.disk.ObservedLogEngine;
 import dev.balsa.raft.simulator.disk.Watch;
 import dev.balsa.raft.simulator.network.SimulatedTransport;
@@ -91,6 +92,9 @@ public final class HostProcess implements Turns.Member {
             .disk()
             .open(cluster.bootstrap(), machine::wrap, (task, nanos) -> machine.later(nanos, task));
     this.storage = new ObservedLogEngine(machine.wrap(wal), cluster.groups(), machine.disk());
+    if (wal.tornWritesDropped() > 0) {
+      cluster.marks().on(Situation.TORN_WRITE_DISCARDED);
+    }
     this.transport = new SimulatedTransport(cluster.transports(), machine);
   }
 
@@ -141,6 +145,7 @@ public final class HostProcess implements Turns.Member {
       }
       cluster.triggers().onTrace(machine.id(), watch, event);
       cluster.replacements().onTrace(machine.id(), watch, event);
+      new TornWrites(cluster).onTrace(watch, event);
       running.onTrace(watch, event);
       watch.onTrace(event);
     };

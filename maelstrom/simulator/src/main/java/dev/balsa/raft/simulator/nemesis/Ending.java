@@ -11,7 +11,9 @@ import dev.balsa.raft.simulator.cluster.Settings;
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
 import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.coverage.Situation;
+import dev.balsa.raft.simulator.host.TornWrites;
 import dev.balsa.raft.simulator.service.ObservedStateMachine;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -24,6 +26,9 @@ import java.util.function.Predicate;
 public final class Ending<R> {
   /** In how many election timeouts every member must have served a write and a read. */
   private static final int LIVENESS_TIMEOUTS = 20;
+
+  /** For how many more the drop of a torn entry waits for a silent learner. */
+  private static final int LEARNER_TIMEOUTS = 30;
 
   /** How many elections that may take. */
   private static final int LIVENESS_TERMS = 20;
@@ -121,7 +126,9 @@ public final class Ending<R> {
     if (world.repairs()) {
       new RepairOutcome(world).maybeWithdrawRestores(id -> !minority.contains(world.member(id)));
     }
-    if (!serves("the healed quorum", member -> !minority.contains(member))) {
+    // A quorum that is right to wait has to serve once the others are back.
+    if (!serves("the healed quorum", member -> !minority.contains(member))
+        && world.verdict().violation() != null) {
       return false;
     }
     minority.heal();
@@ -153,15 +160,24 @@ public final class Ending<R> {
     return world.verdict().violation() == null;
   }
 
-  /** Whether each of these serves a write and a read soon, and after few elections. */
+  /**
+   * Whether each of these serves a write and a read soon, and after few elections. If not, that is
+   * a violation, unless they wait for an absent voter.
+   */
   private boolean serves(String who, Predicate<SimulatedMember<R>> isHealed) {
     long term = world.checkers().terms().highest();
     // Those who are no members need not serve; which they are may change yet.
     List<Probe> probes = world.members().stream().filter(isHealed).map(Probe::new).toList();
     probes.forEach(Probe::write);
+    BooleanSupplier haveServed =
+        () -> probes.stream().allMatch(probe -> probe.done || !probe.mustServe());
+    boolean awaitsLearner = maySeekDropWithoutLearner(isHealed);
     if (!await(
-        world.timeouts(LIVENESS_TIMEOUTS),
-        () -> probes.stream().allMatch(probe -> probe.done || !probe.mustServe()))) {
+        world.timeouts(LIVENESS_TIMEOUTS + (awaitsLearner ? LEARNER_TIMEOUTS : 0)), haveServed)) {
+      if (new TornWrites(world).excusesWait(each -> isHealed.test(world.member(each.id())))) {
+        probes.forEach(probe -> probe.done = true);
+        return false;
+      }
       world.violated(
           Property.LIVENESS,
           "not every member of " + who + " served a write and a read. " + picture());
@@ -173,6 +189,14 @@ public final class Ending<R> {
           Property.BOUNDED_TERMS, who + " used up " + elections + " terms before it served");
     }
     return world.verdict().violation() == null;
+  }
+
+  private boolean maySeekDropWithoutLearner(Predicate<SimulatedMember<R>> isHealed) {
+    return world.members().stream()
+        .filter(SimulatedMember::hasTornEntry)
+        .flatMapToLong(member -> Arrays.stream(member.view().membership().learners().toArray()))
+        .mapToObj(world::member)
+        .anyMatch(learner -> !isHealed.test(learner) || !world.isSound(learner.id()));
   }
 
   /** Lets time pass until this holds; false if it does not in time, or something else is wrong. */

@@ -6,6 +6,7 @@ import dev.balsa.raft.simulator.coverage.ShardEvent;
 import dev.balsa.raft.simulator.fault.Fault;
 import dev.balsa.raft.simulator.host.Cluster;
 import dev.balsa.raft.simulator.host.Feature;
+import dev.balsa.raft.simulator.host.TornWrites;
 import dev.balsa.raft.simulator.service.Judgement;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.sim.CrashMode;
@@ -32,6 +33,9 @@ public final class ShardedRun<R> implements AutoCloseable {
   private final Deployment<R> world;
   private final Release<?, R, ?> first;
   private final Release<?, R, ?> last;
+
+  /** Whether a group is right to wait until an operator recovers it, so that nothing settles. */
+  private boolean awaitsLostVoter;
 
   /** There is no upgrade if both releases have the same version. */
   public ShardedRun(
@@ -136,6 +140,9 @@ public final class ShardedRun<R> implements AutoCloseable {
     // Without commands, only the leader's timer can fire a deadline.
     world.passMillis(IDLE_MILLIS);
     await(Property.ZONES, world.zones::unsettledMembers);
+    if (awaitsLostVoter) {
+      return;
+    }
     convergence.checkDeadlines(world.trueMillis() - world.toleranceMillis());
     world.clients.served.clear();
     await(Property.LIVENESS, this::probeShards);
@@ -168,12 +175,16 @@ public final class ShardedRun<R> implements AutoCloseable {
 
   private void await(Property property, Supplier<List<String>> check) {
     long deadline = world.trueMillis() + SETTLE_MILLIS;
-    while (world.verdict().violation() == null) {
+    while (world.verdict().violation() == null && !awaitsLostVoter) {
       List<String> problems = check.get();
       if (problems.isEmpty()) {
         return;
       }
       if (world.trueMillis() > deadline) {
+        awaitsLostVoter = new TornWrites(world).excusesWait(any -> true);
+        if (awaitsLostVoter) {
+          return;
+        }
         world.noteReplicas();
         world.violated(
             property,

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.stale;
 
-import org.jspecify.annotations.Nullable;
-import dev.balsa.raft.model.Membership;
-import java.util.List;
 import static dev.balsa.raft.model.GatedFeature.WITHDRAWALS;
 
 import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.message.Route;
 import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.node.context.HostContext;
@@ -21,9 +19,11 @@ import dev.balsa.raft.node.peers.PeerGroup;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.RequestGate;
 import dev.balsa.raft.node.sched.Task;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -130,11 +130,13 @@ public final class LogComparisons {
       }
       return;
     }
-    // A withdrawn replica takes no entries, so only its peers can name a voter that was added since.
+    // A withdrawn replica takes no entries, so only its peers can name a voter that was added
+    // since.
     Membership named = context.directory.hasFinding() ? Membership.NONE : rules.latestMembers();
     peers.introduceVoters(id, named);
     for (long host : rules.hostsToAsk()) {
-      if (peers.supportsLevel(host, WITHDRAWALS.level()) || (WITHDRAWALS.isOn(named.featureLevel()) && named.isVoter(host))) {
+      if (peers.supportsLevel(host, WITHDRAWALS.level())
+          || (WITHDRAWALS.isOn(named.featureLevel()) && named.isVoter(host))) {
         comparison.poll.ask(new MemberId(host, peers.reports().incarnation(host)));
       }
     }
@@ -235,9 +237,12 @@ public final class LogComparisons {
     }
   }
 
-  /** A voter that has yet to get its first entry knows only its contacts, but all need its answer. */
+  /**
+   * A voter that has yet to get its first entry knows only its contacts, but all need its answer.
+   */
   private boolean mayAnswer(long host, @Nullable PeerGroup group) {
-    return peers.addresses().containsKey(host) || (group != null && group.status().last().index() == 0);
+    return peers.addresses().containsKey(host)
+        || (group != null && group.status().last().index() == 0);
   }
 
   private void send(long group, MemberId to, RequestId id, boolean isAnswer, LogSummary log) {
