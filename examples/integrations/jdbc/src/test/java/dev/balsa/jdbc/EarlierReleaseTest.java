@@ -9,6 +9,7 @@ import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.OfflineReplay;
 import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.service.TypedGroup;
 import dev.balsa.raft.shard.ManualShards;
 import dev.balsa.raft.shard.Shards;
@@ -137,19 +138,17 @@ class EarlierReleaseTest {
   }
 
   @Test
-  void withoutTheCopyNoDeadlineFiresAndACommandStopsTheMember() {
+  void withoutTheCopyNoDeadlineFiresAndCommandsAreRejected() {
     try (var test = start(1, 1)) {
       test.apply("timer");
       test.restart(() -> Stamps.chain(2, 2));
       test.advance(Duration.ofMinutes(1));
       assertThat(test.read(Stamps::rows)).containsExactly("timer:1");
-      assertThatThrownBy(() -> test.apply("second"))
-          .hasStackTraceContaining("uses application version 1 here")
-          .hasStackTraceContaining("runUntil(2, copy)");
+      assertThatThrownBy(() -> test.apply("second")).hasMessageContaining("VERSION_TOO_LOW");
 
       test.restart(() -> Stamps.chain(1, 2));
       test.apply("third");
-      assertThat(test.read(Stamps::rows)).containsExactly("fired by 1:1", "second:1", "third:1");
+      assertThat(test.read(Stamps::rows)).containsExactly("fired by 1:1", "third:1");
     }
   }
 
@@ -159,10 +158,43 @@ class EarlierReleaseTest {
         var test = start(1, 1)) {
       test.apply("first");
       test.restart(() -> Stamps.chain(3, 3));
-      assertThat(log.lines("raise the version before any client")).hasSize(1);
+      assertThat(log.lines("It rejects commands until the raise")).hasSize(1);
+      assertThatThrownBy(() -> test.apply("early")).hasMessageContaining("VERSION_TOO_LOW");
       test.raiseVersion(3);
       assertThat(test.apply("second")).isEqualTo(3);
     }
+  }
+
+  @Test
+  void aBuildFromBeforeTheMigrationOfItsVersionIsRefused() {
+    try (var test = start(2, 3)) {
+      test.apply("first");
+      Stamps early = withoutMigrations(3).until(3, Stamps.chain(2, 2));
+      assertThatThrownBy(() -> test.restart(() -> early))
+          .hasStackTraceContaining("has run a migration to version 3 that this code lacks");
+      test.restart(() -> Stamps.chain(2, 3));
+      assertThat(test.read(Stamps::rows)).containsExactly("first:3");
+    }
+  }
+
+  @Test
+  void anyOtherMissingMigrationIsAWarning() {
+    try (var log = new CapturedLog();
+        var test = start(3, 3)) {
+      test.apply("first");
+      test.restart(() -> withoutMigrations(3));
+      assertThat(test.apply("second")).isEqualTo(3);
+      assertThat(log.lines("migration to version 3 was edited or removed")).hasSize(1);
+    }
+  }
+
+  private static Stamps withoutMigrations(int release) {
+    return new Stamps(SqlDatabase.sqlite(), release) {
+      @Override
+      public List<Migration> migrations() {
+        return List.of();
+      }
+    };
   }
 
   @Test

@@ -147,6 +147,7 @@ final class HostCalls {
     add("storageFull/1", raw -> raw.storageFull(true));
     add("setInflightLimits/2", raw -> raw.setInflightLimits(1, 1));
     add("setEntryCacheBytes/1", raw -> raw.setEntryCacheBytes(0));
+    add("requireSnapshotForEmptyPeers/0", RawNode::requireSnapshotForEmptyPeers);
     add("setRecentCommit/1", raw -> raw.setRecentCommit(1));
     add("setFoundingFeatureLevel/1", raw -> raw.setFoundingFeatureLevel(3));
     add("setFoundingId/1", raw -> raw.setFoundingId(77));

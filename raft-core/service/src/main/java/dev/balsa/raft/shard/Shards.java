@@ -18,7 +18,9 @@ import dev.balsa.raft.node.RecoveryPlan;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.service.release.ReleaseFile;
 import dev.balsa.raft.shard.ShardInfo.Phase;
+import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.MigrationControl;
 import dev.balsa.raft.spi.Report;
@@ -628,7 +630,10 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
     private final Codec<C> commands;
     private final LongFunction<M> machines;
     private Consumer<Replica<R, M>> onStart = replica -> {};
-    private int supportedVersion = 1;
+
+    /** 0 until it is set. */
+    private int supportedVersion;
+
     private String clientAddress = "";
     private @Nullable Members founders;
     private long convertedGroup;
@@ -640,8 +645,9 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
     }
 
     /**
-     * The highest application version that this host's state machines run; at least 1, by default
-     * 1.
+     * The highest application version that this host's state machines run; at least 1. The default
+     * is 1. In a build with a kept release, it is that of a machine that the start creates for
+     * shard 1 and closes unopened.
      */
     public Builder<C, R, M> supportedVersion(int version) {
       if (version < 1) {
@@ -707,7 +713,7 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
      *     this host supports
      */
     public Shards<C, R, M> start() throws IOException {
-      Catalog catalog = new Catalog(supportedVersion);
+      Catalog catalog = new Catalog(supportedVersion > 0 ? supportedVersion : defaultVersion());
       RaftNode<Applied<Change.Outcome>> node;
       if (founders == null) {
         node = startAsHost(catalog);
@@ -730,6 +736,21 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
       HostReplacement replacement = new HostReplacement(cluster, steps);
       cluster.dispatcher().start(List.of(reconciler, steps, replacement, shards.conversion));
       return shards;
+    }
+
+    /** Other programs' factories may not expect a call for a shard that does not start. */
+    private int defaultVersion() throws IOException {
+      if (machines.getClass().getResource("/" + ReleaseFile.NAME) == null) {
+        return 1;
+      }
+      M machine = machines.apply(1);
+      try {
+        return machine.machineControl().map(MachineControl::supportedVersion).orElse(1);
+      } finally {
+        if (machine instanceof DurableStateMachine<?> unopened) {
+          unopened.close();
+        }
+      }
     }
 
     /** Hosts that all join wait for each other, because none of them founds the catalog. */
@@ -764,10 +785,11 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
               .supportedVersion();
       boolean needsRaise =
           machine
-              .machineControl()
-              .flatMap(MachineControl::migrationControl)
-              .filter(MigrationControl::needsFirstRaise)
-              .isPresent();
+                  .machineControl()
+                  .flatMap(MachineControl::migrationControl)
+                  .filter(MigrationControl::needsFirstRaise)
+                  .isPresent()
+              || machine.machineControl().orElseThrow().runsPreviousRelease();
       // With a lower version on the builder, no raise could ever reach the machine's own code.
       if (supported < stated || (supported > stated && needsRaise)) {
         throw new IllegalArgumentException(

@@ -9,6 +9,7 @@ import dev.balsa.raft.contract.MemoryTransport;
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NanoClock;
+import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.TestCluster;
 import java.io.IOException;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /**
  * The hosts of a sharded service with any machine, on the test's thread and a manual clock. Their
@@ -33,6 +35,9 @@ public final class ManualShards implements AutoCloseable {
   private static final long START_MILLIS = 1_800_000_000_000L;
   private static final long STEP_MILLIS = 20;
   private static final int MAX_STEPS = 100_000;
+
+  /** For the following starts. */
+  public Consumer<NodeOptions.Builder> options = builder -> {};
 
   private final MemoryNetwork network = MemoryNetwork.turnedByHand();
   private final Map<Long, MemoryLogEngine> logs = new TreeMap<>();
@@ -67,7 +72,7 @@ public final class ManualShards implements AutoCloseable {
             .storage(logs.get(id))
             .transport(transports.get(id))
             .machineDirectory(root.resolve("host-" + id))
-            .options(options -> options.trailingEntries(0).repair(true))
+            .options(builder -> options.accept(builder.trailingEntries(0).repair(true)))
             .build();
     try {
       S shards = program.start(host, FOUNDERS);

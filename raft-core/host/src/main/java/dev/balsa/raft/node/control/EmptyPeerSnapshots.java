@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.control;
 
+import static dev.balsa.raft.model.GatedFeature.CHECKPOINTS;
+
+import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.spi.MachineControl;
@@ -27,9 +30,15 @@ public final class EmptyPeerSnapshots implements GroupPart {
   @Override
   public void beforeInputs() {
     // The founders need the first entries, since there is no state to send yet.
-    if (!isOn && !settings.isNewGroup()) {
+    if (!isOn && !settings.isNewGroup() && canMakeCheckpoints(core.status())) {
       isOn = true;
       core.requireSnapshotForEmptyPeers();
     }
+  }
+
+  /** Without the preset, a group whose founder is absent stays below that feature level. */
+  private static boolean canMakeCheckpoints(Status status) {
+    return CHECKPOINTS.isOn(status.membership().featureLevel())
+        && status.membership().id().index() <= status.appliedIndex();
   }
 }

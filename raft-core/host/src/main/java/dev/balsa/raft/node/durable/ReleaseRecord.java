@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 final class ReleaseRecord {
-  private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
+  private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME + ".builds");
 
   static final String FILE = "balsa.release";
 

@@ -51,10 +51,11 @@ final class DeployedJar {
     this.content = content;
     this.carried =
         jars.values().stream()
-            .map(jar -> jar.files.remove(ReleaseFile.NAME))
+            .map(jar -> jar.files.get(ReleaseFile.NAME))
             .filter(Objects::nonNull)
             .findFirst()
             .orElse(null);
+    jars.values().forEach(jar -> jar.files.remove(ReleaseFile.NAME));
     for (Map.Entry<String, ReleaseContent> jar : jars.entrySet()) {
       ReleaseContent module = jar.getValue();
       if (!module.equals(content) && !module.below(domainOf(machine)).isEmpty()) {

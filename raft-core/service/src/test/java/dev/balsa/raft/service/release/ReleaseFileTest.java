@@ -1,0 +1,270 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.service.release;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.balsa.raft.service.release.Builds.Build;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.JarURLConnection;
+import java.net.URL;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.jar.JarFile;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What a kept release holds, how it is hashed, and how it is loaded. */
+@Tag("slow")
+class ReleaseFileTest {
+  private static final String MACHINE =
+      "public class Shop { void runPreviousRelease() {} int fee() { return %s; } }";
+  private static final String API = "public class Api { static final int VERSION = %s; }";
+
+  @TempDir Path directory;
+  private Builds builds;
+  private Build first;
+
+  @BeforeEach
+  void compile() {
+    builds = new Builds(directory);
+    first = shop(1).with("db/V1.sql", "one");
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    builds.close();
+  }
+
+  private Build shop(int fee) {
+    return builds.compile(MACHINE.formatted(fee));
+  }
+
+  private ReleaseFile.Kept keep(int version, Build build) throws IOException {
+    return ReleaseFile.keep(version, builds.jar(build), directory.resolve("kept"));
+  }
+
+  /** Also checks that the keep, the start and the kept release agree on it. */
+  private String hash(Build build) throws IOException {
+    String atStart = KeptRelease.hashOf(builds.type(build, "Shop"));
+    assertThat(keep(9, build).hash()).isEqualTo(atStart);
+    assertThat(KeptRelease.hashOf(previousOf(shop(2).plus(builds.kept(9, build)))))
+        .isEqualTo(atStart);
+    return atStart;
+  }
+
+  private Class<?> previousOf(Build build) {
+    return new KeptRelease(builds.type(build, "Shop")).newMachine().getClass();
+  }
+
+  private static ReleaseFile read(Build kept) throws IOException {
+    return ReleaseFile.read(new ByteArrayInputStream(kept.files().get(ReleaseFile.NAME)));
+  }
+
+  private static String text(URL url) throws IOException {
+    try (InputStream in = url.openStream()) {
+      return new String(in.readAllBytes(), UTF_8);
+    }
+  }
+
+  /** Members store it, so a change needs a new method in ReleaseRecord. */
+  @Test
+  void theHashOfGivenFilesNeverChanges() throws IOException {
+    Build fixed = Build.EMPTY.with("com/example/A.class", "runPreviousRelease").with("a.txt", "a");
+    assertThat(keep(1, fixed).hash()).isEqualTo("53332a52d9e47af8");
+  }
+
+  @Test
+  void aRebuildOfTheSameSourcesHasTheSameHash() throws IOException {
+    Build again = builds.compileAgain(List.of(MACHINE.formatted(1))).with("db/V1.sql", "one");
+    assertThat(hash(again)).isEqualTo(hash(first)).matches("[0-9a-f]{16}");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "git.properties",
+        "build.properties",
+        "META-INF/build-info.properties",
+        "META-INF/maven/com.example/shop/pom.properties",
+        "application.yml",
+        "config/application-prod.properties",
+        "logback-spring.xml"
+      })
+  void aBuildStampOrASettingIsNotHashed(String path) throws IOException {
+    assertThat(hash(first.with(path, "time=12:00"))).isEqualTo(hash(first));
+  }
+
+  @Test
+  void aPropertyIsHashedButNotItsComment() throws IOException {
+    assertThat(hash(first.with("fees.properties", "#Mon 12:00\nfee=1\n")))
+        .isEqualTo(hash(first.with("fees.properties", "#Tue 13:00\nfee=1\n")))
+        .isNotEqualTo(hash(first.with("fees.properties", "#Mon 12:00\nfee=2\n")));
+  }
+
+  @Test
+  void anyOtherClassOrResourceIsHashed() throws IOException {
+    assertThat(
+            List.of(
+                hash(first),
+                hash(first.plus(shop(3))),
+                hash(first.with("db/V1.sql", "two")),
+                hash(first.with("org/other/Controller.class", "code"))))
+        .doesNotHaveDuplicates();
+  }
+
+  /** As with a Java agent, or an update of the company's library. */
+  @Test
+  void theRestOfTheClassPathIsNotHashed() throws IOException {
+    Path other = builds.jar(builds.compile(API.formatted(1)).with("fees.properties", "fee=1"));
+    Class<?> shop = builds.type(builds.classPath(other, builds.jar(first)), "Shop");
+    assertThat(KeptRelease.hashOf(shop)).isEqualTo(hash(first));
+  }
+
+  @Test
+  void aShadedJarIsKeptAndHashedWithoutBalsa() throws IOException {
+    Build shaded =
+        first
+            .with(ReleaseContent.BALSA, "runPreviousRelease")
+            .with("io/netty/Channel.class", "code")
+            .with("org/sqlite/native/libsqlitejdbc.so", "code")
+            .with("google/protobuf/any.proto", "text");
+    assertThat(hash(shaded)).isEqualTo(hash(first));
+    assertThat(read(builds.kept(1, shaded)).content.files.keySet())
+        .isEqualTo(first.files().keySet());
+  }
+
+  @Test
+  void classesInAFolderHaveNoHash() throws IOException {
+    assertThat(KeptRelease.hashOf(builds.type(builds.classPath(builds.folder(first)), "Shop")))
+        .isEmpty();
+  }
+
+  @Test
+  void aSpringBootJarIsKeptWithItsModulesAndWithoutItsLibraries() throws IOException {
+    Build boot =
+        first
+            .movedTo("BOOT-INF/classes/")
+            .with("org/springframework/boot/loader/Launcher.class", "code")
+            .with("BOOT-INF/lib/api.jar", builds.compile(API.formatted(1)).zip())
+            .with("BOOT-INF/lib/json.jar", Build.EMPTY.with("org/json/Json.class", "code").zip());
+    assertThat(keep(1, boot))
+        .isEqualTo(new ReleaseFile.Kept(hash(first), false, List.of("BOOT-INF/lib/api.jar")));
+    assertThat(read(builds.kept(1, boot)).content.files.keySet())
+        .containsExactly(
+            ReleaseFile.MODULES + "com/example/Api.class", "com/example/Shop.class", "db/V1.sql");
+  }
+
+  @Test
+  void theMachineOfASpringBootJarMayBeInAModule() throws IOException {
+    Build boot =
+        builds
+            .compile(API.formatted(1))
+            .movedTo("BOOT-INF/classes/")
+            .with("BOOT-INF/lib/shop.jar", first.zip());
+    assertThat(keep(1, boot).hash()).isEqualTo(hash(first));
+  }
+
+  @Test
+  void theOldCodeRunsWithItsOwnModules() throws Exception {
+    Path api = builds.jar(builds.compile(API.formatted(1)));
+    String manifest = "Class-Path: missing.jar " + api.getFileName() + "\n";
+    Build kept = builds.kept(1, first.with(JarFile.MANIFEST_NAME, manifest));
+    Path newApi = builds.jar(builds.compile(API.formatted(2)).with("added.txt", "new"));
+    Class<?> shop = builds.type(builds.classPath(builds.jar(shop(2).plus(kept)), newApi), "Shop");
+
+    ClassLoader old = new KeptRelease(shop).newMachine().getClass().getClassLoader();
+    var version = builds.type(old, "Api").getDeclaredField("VERSION");
+    version.setAccessible(true);
+    assertThat(version.getInt(null)).isEqualTo(1);
+    assertThat(old.getResource("added.txt")).isNull();
+  }
+
+  @Test
+  void aBuildHoldsOneEarlierRelease() throws IOException {
+    Build second = shop(2).plus(builds.kept(1, first));
+    ReleaseFile kept = read(builds.kept(3, second));
+    assertThat(kept.content.files.keySet()).containsExactly("com/example/Shop.class");
+    assertThat(List.of(kept.firstVersion, kept.version)).containsExactly(2, 3);
+    assertThat(hash(second)).isEqualTo(hash(shop(2)));
+  }
+
+  @Test
+  void aJarThatIsNotRaisedGivesTheReleaseThatItCarries() throws IOException {
+    Build kept = builds.kept(1, first);
+    assertThat(keep(1, shop(2).plus(kept)))
+        .isEqualTo(new ReleaseFile.Kept(hash(first), true, List.of()));
+    assertThat(builds.kept(1, shop(2).plus(kept)).files().get(ReleaseFile.NAME))
+        .isEqualTo(kept.files().get(ReleaseFile.NAME));
+  }
+
+  @Test
+  void aRefusedKeepLeavesTheFile() throws IOException {
+    Path target = Files.writeString(directory.resolve("kept"), "before");
+    Build third = shop(3).plus(builds.kept(2, first));
+    assertThatThrownBy(() -> keep(1, third)).hasMessageContaining("has no code for version 1");
+    assertThatThrownBy(() -> keep(0, first)).hasMessageContaining("must be from 1");
+    assertThatThrownBy(() -> keep(1, builds.compile(API.formatted(1))))
+        .hasMessageContaining("pass the jar that has the machine's class");
+    assertThatThrownBy(() -> ReleaseFile.keep(1, target, target)).isInstanceOf(IOException.class);
+    assertThat(target).hasContent("before");
+  }
+
+  @Test
+  void aFilteredOrTruncatedFileIsRefused() {
+    byte[] zip = builds.kept(1, first).files().get(ReleaseFile.NAME);
+    int lastFile = new String(zip, ISO_8859_1).lastIndexOf("PK\3\4");
+    for (byte[] corrupt :
+        List.of(new String(zip, UTF_8).getBytes(UTF_8), Arrays.copyOf(zip, lastFile))) {
+      assertThatThrownBy(() -> previousOf(shop(2).with(ReleaseFile.NAME, corrupt)))
+          .hasMessageContaining("previous.release is corrupt; exclude it from resource filtering");
+    }
+  }
+
+  @Test
+  void theOldCodeSeesItsOwnResourcesAndThoseOfLibraries() throws IOException {
+    Build second =
+        shop(2).with("db/V1.sql", "edited").with("db/V2.sql", "two").plus(builds.kept(1, first));
+    ClassLoader old = previousOf(second).getClassLoader();
+    assertThat(old.resources("db/V1.sql")).hasSize(1);
+    assertThat(text(old.getResource("db/V1.sql"))).isEqualTo("one");
+    assertThat(old.getResourceAsStream("db/V2.sql")).isNull();
+    assertThat(old.getResource(ReleaseFile.NAME)).isNull();
+    assertThat(old.getResource(ReleaseContent.BALSA)).isNotNull();
+  }
+
+  /** Hibernate would take the new entity's proxy for the old one's. */
+  @Test
+  void theOldCodeGetsNoClassThatBelongsToANewOne() {
+    Build second = builds.compile("public class Shop { class Proxy {} }");
+    ClassLoader old = previousOf(second.plus(builds.kept(1, first))).getClassLoader();
+    assertThatThrownBy(() -> old.loadClass("com.example.Shop$Proxy"))
+        .isInstanceOf(ClassNotFoundException.class);
+  }
+
+  @Test
+  void aCleanerOfTemporaryFilesDoesNoHarm() throws Exception {
+    ClassLoader old = previousOf(shop(2).plus(builds.kept(1, first))).getClassLoader();
+    assertThat(old.getResource("db/V1.sql").getProtocol()).isEqualTo("previous-release");
+    for (int scan = 0; scan < 2; scan++) {
+      var folder = (JarURLConnection) old.getResource("com/example/").openConnection();
+      folder.setUseCaches(false);
+      try (JarFile jar = folder.getJarFile()) {
+        assertThat(jar.getEntry("com/example/Shop.class")).isNotNull();
+      }
+      Files.delete(Path.of(folder.getJarFileURL().toURI()));
+      assertThat(text(old.getResource("db/V1.sql"))).isEqualTo("one");
+    }
+  }
+}
