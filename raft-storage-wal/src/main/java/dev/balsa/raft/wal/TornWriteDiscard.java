@@ -65,6 +65,11 @@ final class TornWriteDiscard {
             .withFileSystem(new RehearsalFileSystem(config.fileSystem()))
             .withSpareExecutor(task -> {});
     write.discardIn(rehearsal.fileSystem());
+    // The trailer is the only proof that the batch before it was synced. Without it, corruption of
+    // that batch would pass for a torn write too.
+    if (TornWrite.find(rehearsal) != null) {
+      return null;
+    }
     try (Wal without = LogOpener.open(rehearsal, expected, false)) {
       return new TornWriteDiscard(config, write, without);
     } catch (StateLostException | WalException e) {

@@ -275,6 +275,22 @@ class TornWriteTest {
   }
 
   @Test
+  void aDiscardNeverPutsTheWriteBeforeItInDoubt() throws IOException {
+    lastWrite(Kind.COMMANDS, ALONE);
+    LastWrite next = new LastWrite(live);
+    write(running, ALONE, new Persist(null, commands(1, 6, 130, 5), null, null, true));
+    SimulatedFileSystem disk = next.storing(sector -> sector == next.sectors() - 1);
+    Path segment = files(disk, ".wal").get(0);
+    corruptLastCommand(disk, segment);
+    byte[] before = disk.bytes(segment);
+
+    assertThatThrownBy(() -> start(disk)).hasMessageContaining("is the only voter");
+    assertThatThrownBy(() -> Wal.open(config(disk).withDiscardTornWrite(true)))
+        .isInstanceOf(WalException.class);
+    assertThat(disk.bytes(segment)).isEqualTo(before);
+  }
+
+  @Test
   void anUnreadableSectorIsNoSignOfAPowerCut() throws IOException {
     SimulatedFileSystem disk = entry4Torn();
     disk.makeUnreadable(files(disk, ".wal").get(0), (1 << 15) - 4 * SECTOR, SECTOR);
