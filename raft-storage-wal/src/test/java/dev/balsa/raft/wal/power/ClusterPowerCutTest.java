@@ -206,6 +206,34 @@ class ClusterPowerCutTest {
   }
 
   @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void votersThatHaveDiscardedTheWriteWaitForALearnerToo(boolean returns) {
+    cluster = new PoweredCluster(3, 1);
+    List<Machine> voters = cluster.all().subList(0, 3);
+    List<LastWrite> writes = voters.stream().map(each -> new LastWrite(each.disk)).toList();
+    manyCommands();
+    cluster.tick(2);
+    command();
+    cluster.tick(2);
+    cluster.member(4).cut();
+    voters.forEach(each -> each.cut(writes.get((int) each.id - 1).storing('R')));
+    voters.forEach(Machine::start);
+    cluster.tick(28 * TIMEOUT);
+    assertThat(cluster.hasLeader()).isFalse();
+
+    if (returns) {
+      cluster.startAll();
+      cluster.tick(20 * TIMEOUT);
+      assertThat(cluster.hasLeader()).isFalse();
+      assertThat(repair(cluster.member(1)).description())
+          .contains("the log of member 4 has the committed entry");
+    } else {
+      cluster.awaitService();
+      assertThat(state()).isEqualTo(cluster.answered);
+    }
+  }
+
+  @ParameterizedTest
   @CsvSource({"FFFF, false", "FFNN, false", "FFAN, true", "FFNA, true"})
   void inAJointConfigurationTheOldAndTheNewVotersAllCount(String layout, boolean isKept) {
     cluster = new PoweredCluster(3, 1);

@@ -49,7 +49,11 @@ public final class LogComparisons {
   /** How long voters wait for the other hosts; the catalog has time to resume meanwhile. */
   private static final int SEARCH_ROUNDS = 32;
 
+  /** For how many election timeouts voters wait for a learner, as they do with a torn entry. */
+  private static final int LEARNER_TIMEOUTS = 30;
+
   private final class Comparison {
+    final long beganAtNanos = context.clock.nanoTime();
     final Poll<ResumeRules.Pair> poll;
 
     /** The question: this replica's log in the current round. */
@@ -157,6 +161,9 @@ public final class LogComparisons {
 
   private boolean isDue(ResumeRules rules, Comparison comparison) {
     if (!rules.hasLeader()) {
+      if (awaitsLearner(rules, comparison)) {
+        return false;
+      }
       // The group may have moved off all these voters since, and they would serve a second copy.
       return (rules.haveAllHostsAnswered() && (knowsAllHosts() || hadResumedAlone()))
           || (!rules.isSoleVoter()
@@ -164,6 +171,14 @@ public final class LogComparisons {
     }
     return ++comparison.roundsWithLeader > PROOF_ROUNDS
         && (!context.directory.hasFinding() || withdrawals.canContain() || rules.isSuperseded());
+  }
+
+  /** If all voters have discarded a write, only a learner can know that it was committed. */
+  private boolean awaitsLearner(ResumeRules rules, Comparison comparison) {
+    long timeoutNanos = context.options.tick().toNanos() * context.options.electionTicks();
+    return !context.directory.hasFinding()
+        && !rules.haveAllLearnersAnswered()
+        && context.clock.nanoTime() - comparison.beganAtNanos < LEARNER_TIMEOUTS * timeoutNanos;
   }
 
   /**

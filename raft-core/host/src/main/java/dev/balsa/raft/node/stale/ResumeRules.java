@@ -90,6 +90,10 @@ final class ResumeRules {
     return latest.members();
   }
 
+  boolean haveAllLearnersAnswered() {
+    return latest.members().members().stream().allMatch(each -> all.containsKey(each.id()));
+  }
+
   boolean haveAllHostsAnswered() {
     return all.keySet().containsAll(hosts);
   }
