@@ -22,14 +22,10 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Formats a directory, and fills a new {@link Wal} from one: strictly, or else with repair. */
 @NullMarked
 final class LogOpener {
-  private static final Logger LOG = LoggerFactory.getLogger(LogOpener.class);
-
   private static final String TORN_WRITE_REMEDY =
       "Nothing was changed. Only the last write is broken, as after a power cut. Start with repair"
           + " on, which drops it only if no voter has an intact copy. Or discard it here with"
@@ -186,10 +182,10 @@ final class LogOpener {
     DataDirectory.removeLeftovers(config);
     try {
       write.keep();
-      LOG.warn("{}; its bytes are kept in {}", write, write.file());
+      write.warn("its bytes are kept in " + write.file());
     } catch (IOException e) {
       // A peer's copy can still repair it. Nothing is dropped whose bytes are not kept.
-      LOG.warn("{}; it counts as corrupt, because it cannot be kept: {}", write, e.toString());
+      write.warn("it counts as corrupt, because it cannot be kept: " + e);
       if (config.fileSystem().exists(write.file())) {
         config.fileSystem().delete(write.file());
       }

@@ -42,6 +42,9 @@ final class RepairRehearsal {
         torn = write + (state.withdrawnGroups().isEmpty() ? DISCARDED : DISCARDED + COMPARES);
       }
       for (long group : wal.storedGroups()) {
+        if (!wal.hasDiscardedWrite && state.withdrawnGroups().contains(group)) {
+          needed.add("group " + group + ": the end of its log, which this replica may have lost");
+        }
         List<EntryId> corrupt = new ArrayList<>(wal.corruptEntries(group));
         if (corrupt.removeAll(Set.copyOf(wal.tornEntries(group)))) {
           torn = (write == null ? "a write before an earlier start is incomplete" : write) + MARKED;

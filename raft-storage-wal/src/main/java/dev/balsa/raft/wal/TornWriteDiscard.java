@@ -21,8 +21,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Discards a {@link TornWrite} as a whole, where it cannot stay in the log as marked entries.
@@ -31,8 +29,6 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 final class TornWriteDiscard {
-  private static final Logger LOG = LoggerFactory.getLogger(TornWriteDiscard.class);
-
   private final WalConfig config;
   private final TornWrite write;
   private final LogIdentity identity;
@@ -101,6 +97,7 @@ final class TornWriteDiscard {
    * replica takes part again until it has compared its log with its peers'.
    */
   void withdrawAndDiscard() throws IOException {
+    keep();
     if (!shared.isEmpty()) {
       DirectoryState state = StateFile.stateOf(config, identity);
       Set<Long> groups = new TreeSet<>(state.withdrawnGroups());
@@ -112,12 +109,26 @@ final class TornWriteDiscard {
       // Durable first: once the write is gone, only this keeps the replicas from voting.
       StateFile.of(identity, state.withdrawing(groups, finding)).write(config);
     }
-    discard();
+    remove();
   }
 
   void discard() throws IOException {
-    write.keep();
-    LOG.warn("{}; it is discarded, and its bytes are kept in {}", write, write.file());
+    keep();
+    remove();
+  }
+
+  private void keep() throws IOException {
+    try {
+      write.keep();
+    } catch (IOException e) {
+      throw new WalException(
+          write + ", and cannot be kept in " + write.file() + ". Free disk space, and start again",
+          e);
+    }
+  }
+
+  private void remove() throws IOException {
+    write.warn("it is discarded, and its bytes are kept in " + write.file());
     write.discardIn(config.fileSystem());
   }
 }

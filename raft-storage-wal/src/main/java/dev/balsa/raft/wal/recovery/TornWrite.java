@@ -6,6 +6,7 @@ import dev.balsa.raft.wal.format.Checksums;
 import dev.balsa.raft.wal.format.RecordType;
 import dev.balsa.raft.wal.format.SegmentHeader;
 import dev.balsa.raft.wal.fs.FileSystem;
+import dev.balsa.raft.wal.fs.RehearsalFileSystem;
 import dev.balsa.raft.wal.fs.StorageFile;
 import dev.balsa.raft.wal.recovery.SalvagedHeaders.Found;
 import dev.balsa.raft.wal.recovery.SegmentScanner.Kind;
@@ -18,6 +19,8 @@ import java.util.Locale;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A last batch that is in doubt. A disk may store the trailer of an unsynced write and not an
@@ -31,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class TornWrite {
+  private static final Logger LOG = LoggerFactory.getLogger(TornWrite.class);
+
   private final WalConfig config;
   private final Path segment;
   private final int sectorBytes;
@@ -120,13 +125,23 @@ public final class TornWrite {
   }
 
   /**
-   * Zeroes the trailer in these files, so that a start trims the batch like any write that was cut
-   * short. That is one sector, so a crash leaves the batch either in doubt or torn.
+   * Zeroes the batch in these files. The trailer goes first. That is one sector, so a crash leaves
+   * the batch either in doubt, or cut short like any other.
    */
   public void discardIn(FileSystem files) throws IOException {
+    int trailer = bytes.limit() - sectorBytes;
     try (StorageFile opened = files.open(segment)) {
-      opened.writeFully(ByteBuffer.allocate(sectorBytes), offset + bytes.limit() - sectorBytes);
+      opened.writeFully(ByteBuffer.allocate(sectorBytes), offset + trailer);
       opened.force();
+      opened.writeFully(ByteBuffer.allocate(trailer), offset);
+      opened.force();
+    }
+  }
+
+  /** Logs what becomes of the write, unless this start is only a rehearsal. */
+  public void warn(String outcome) {
+    if (!(config.fileSystem() instanceof RehearsalFileSystem)) {
+      LOG.warn("{}; {}", this, outcome);
     }
   }
 

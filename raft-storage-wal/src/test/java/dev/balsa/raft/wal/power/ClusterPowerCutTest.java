@@ -143,6 +143,35 @@ class ClusterPowerCutTest {
   }
 
   @Test
+  void aVoterThatStartsLateIsNotAccusedOfRefusing() {
+    cluster = new PoweredCluster(3, 0);
+    cluster.cutDuring("FFN", this::command);
+    cluster.member(1).start();
+    cluster.member(2).start();
+    cluster.tick(10 * TIMEOUT);
+    cluster.startAll();
+    cluster.tickUntil(
+        () -> {
+          assertThat(cluster.member(1).host.repairs().toString()).doesNotContain("refuses");
+          return cluster.hasLeader();
+        });
+  }
+
+  @Test
+  void realCorruptionAfterADiscardRaisesTheAlarm() {
+    cluster = new PoweredCluster(3, 0);
+    cluster.cutDuring("RRR", this::manyCommands);
+    cluster.startAll();
+    cluster.awaitService();
+    assertNoAlarm();
+    Machine member = cluster.member(1);
+    member.disk.files().stream()
+        .filter(path -> path.toString().endsWith(".wal"))
+        .forEach(path -> member.disk.zeroSector(path, 0));
+    cluster.tickUntil(() -> member.host.metrics().corruptionsFound.value() > 0);
+  }
+
+  @Test
   void namesAVoterThatHasAnsweredAndThenGone() {
     cluster = new PoweredCluster(3, 0);
     cluster.cutDuring("FNN", this::command);

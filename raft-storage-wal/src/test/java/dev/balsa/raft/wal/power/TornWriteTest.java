@@ -348,6 +348,35 @@ class TornWriteTest {
   }
 
   @Test
+  void aMemberIsNotAloneUntilTheRemovalOfTheOthersIsCommitted() throws IOException {
+    lastWrite(Kind.A_VOTE, SHARED);
+    byte[] alone = MembershipCodec.encode(Membership.bootstrap(List.of(Member.of(1, "a"))));
+    append(running, List.of(Entry.of(new EntryId(2, 3), EntryType.CONFIGURATION, alone)));
+    LastWrite write = new LastWrite(live);
+    append(running, commands(2, 4, 130, 5));
+    SimulatedFileSystem disk = write.storing('R');
+
+    start(disk).close();
+    assertThat(new LogInspector(config(disk)).forecastRepair().details())
+        .containsExactly("group 1: the end of its log, which this replica may have lost");
+    assertThat(start(disk).directoryState().withdrawnGroups()).containsExactly(SHARED);
+  }
+
+  @Test
+  void aWriteIsNotDiscardedBeforeItsBytesAreKept() throws IOException {
+    SimulatedFileSystem disk = lastWrite(Kind.LONG_RECORDS, SHARED).storing('R');
+    disk.observe(
+        (operation, path, count) -> {
+          if (operation == Operation.WRITE && path.toString().endsWith(".torn")) {
+            throw new IOException("No space left on device");
+          }
+        });
+    assertThatThrownBy(() -> start(disk)).hasMessageContaining(".torn. Free disk space");
+    disk.observe(null);
+    assertThat(start(disk).tornWritesDropped()).isOne();
+  }
+
+  @Test
   void aSoleMemberDiscardsItWithAPlainOpen() throws IOException {
     SimulatedFileSystem disk = lastWrite(Kind.LONG_RECORDS, ALONE).storing('R');
     Wal log = Wal.open(config(disk).withRepair(true));

@@ -21,11 +21,15 @@ final class TornWait {
   /** A peer that has missed the requests of so many election timeouts counts as silent. */
   private static final int SILENT_TIMEOUTS = 2;
 
-  private final long silentTicks;
+  /** Once all have answered for so long, an election would have succeeded unless one refuses. */
+  private static final int ELECTION_TIMEOUTS = 5;
+
+  private final int electionTicks;
   private final Map<Long, Long> answeredAt = new HashMap<>();
+  private long lastAwaitedAt;
 
   TornWait(int electionTicks) {
-    this.silentTicks = (long) SILENT_TIMEOUTS * electionTicks;
+    this.electionTicks = electionTicks;
   }
 
   /** The other members of both configurations. One that the suffix removes may have a copy. */
@@ -41,12 +45,24 @@ final class TornWait {
     answeredAt.put(peer, now);
   }
 
+  /** A member that the drop needs is silent. */
+  void onAwaited(long now) {
+    lastAwaitedAt = now;
+  }
+
+  boolean isElectionOverdue(long now) {
+    return now - lastAwaitedAt > (long) ELECTION_TIMEOUTS * electionTicks;
+  }
+
   /** The silent voters, or else the silent learners. */
   List<Long> silent(Status status, Membership before, boolean voters, long now) {
     return peersOf(status, before).stream()
         .map(Member::id)
         .filter(id -> voters == (before.isVoter(id) || status.membership().isVoter(id)))
-        .filter(id -> now - answeredAt.getOrDefault(id, Long.MIN_VALUE / 2) > silentTicks)
+        .filter(
+            id ->
+                now - answeredAt.getOrDefault(id, Long.MIN_VALUE / 2)
+                    > (long) SILENT_TIMEOUTS * electionTicks)
         .toList();
   }
 }
