@@ -67,7 +67,7 @@ class KeptShardsTest extends Shops {
       return (LongFunction<TypedMachine<String, Long>>)
           builds.type(build, "Shop").getMethod("factory", Supplier.class).invoke(null, shops);
     } catch (ReflectiveOperationException e) {
-      throw new AssertionError(e);
+      throw new IllegalStateException(e);
     }
   }
 

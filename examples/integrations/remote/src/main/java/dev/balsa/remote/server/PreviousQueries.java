@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
@@ -115,16 +116,12 @@ public final class PreviousQueries<M, Q, A> implements QueryHandler<M, Q, A> {
     isKeepable = true;
   }
 
-  private @Nullable A run(Call call, KeptRelease.Action<@Nullable Object, Exception> answer)
+  private @Nullable A run(Call call, Callable<@Nullable Object> answer)
       throws Exception {
-    byte[] bytes =
-        KeptRelease.<byte @Nullable [], Exception>call(
-            call.machine,
-            () -> {
-              Object value = answer.run();
-              return value == null ? null : call.release.protocol.answers().encode(value);
-            });
-    return bytes == null ? null : protocol.answers().decode(bytes);
+    Codec<Object> old = call.release.protocol.answers();
+    Optional<byte[]> bytes =
+        KeptRelease.call(call.machine, () -> Optional.ofNullable(answer.call()).map(old::encode));
+    return bytes.isEmpty() ? null : protocol.answers().decode(bytes.get());
   }
 
   private Report<A> report(Call call) {
@@ -150,7 +147,7 @@ public final class PreviousQueries<M, Q, A> implements QueryHandler<M, Q, A> {
   }
 
   @SuppressWarnings("NullAway") // a report may answer null, as its handler declares
-  private Supplier<A> unchecked(Call call, KeptRelease.Action<@Nullable Object, Exception> answer) {
+  private Supplier<A> unchecked(Call call, Callable<@Nullable Object> answer) {
     return () -> {
       try {
         return run(call, answer);

@@ -163,7 +163,7 @@ public final class Builds implements AutoCloseable {
     try {
       return loader.loadClass("com.example." + simpleName);
     } catch (ClassNotFoundException e) {
-      throw new AssertionError(e);
+      throw new IllegalStateException(e);
     }
   }
 
@@ -187,7 +187,7 @@ public final class Builds implements AutoCloseable {
     } catch (InvocationTargetException e) {
       throw e.getCause() instanceof RuntimeException thrown ? thrown : new IllegalStateException(e);
     } catch (ReflectiveOperationException e) {
-      throw new AssertionError(e);
+      throw new IllegalStateException(e);
     }
   }
 
