@@ -16,6 +16,7 @@ import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import dev.balsa.raft.quorum.Quorum;
+import java.net.URLConnection;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
@@ -111,10 +112,16 @@ class LibraryRulesTest {
       noMethods()
           .that()
           .arePublic()
-          // The JDK names the methods of a trust manager.
+          // The JDK names the methods of these.
           .and()
           .areDeclaredInClassesThat()
           .areNotAssignableTo(TrustManager.class)
+          .and()
+          .areDeclaredInClassesThat()
+          .areNotAssignableTo(ClassLoader.class)
+          .and()
+          .areDeclaredInClassesThat()
+          .areNotAssignableTo(URLConnection.class)
           .should()
           .haveNameMatching("get[A-Z].*");
 

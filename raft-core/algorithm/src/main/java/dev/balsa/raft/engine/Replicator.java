@@ -308,10 +308,11 @@ final class Replicator {
     RaftLog log = raft.log();
     while (!isSentAll(peer) && !peer.isPaused()) {
       long last = lastToSend(peer);
-      if (awaitsFirstSnapshot(peer)) {
+      if (log.termOf(peer.next() - 1) == RaftLog.UNKNOWN_TERM) {
+        offerSnapshot(peer);
+      } else if (awaitsFirstSnapshot(peer)) {
         break;
-      } else if (mustBeginWithSnapshot(peer)
-          || log.termOf(peer.next() - 1) == RaftLog.UNKNOWN_TERM) {
+      } else if (mustBeginWithSnapshot(peer)) {
         offerSnapshot(peer);
       } else if (peer.next() > last) {
         if (peer.state() != ProgressState.PROBE) {

@@ -36,7 +36,7 @@ import java.util.function.Supplier;
 
 /**
  * One group with real logs and databases, on the test's thread and in virtual time. Members 1 to 3
- * found it, and each can have a build of its own. No log is ever compacted.
+ * found it, and each can have a build of its own.
  */
 final class Cluster implements AutoCloseable {
   private static final Members FOUNDERS = Members.of("1=m1", "2=m2", "3=m3");

@@ -91,6 +91,15 @@ class WrongBuildTest extends Shops {
   }
 
   @Test
+  void aMigrationWithTheNumberOfAHotfixIsRefusedWithBothRemedies() throws IOException {
+    begin();
+    Build hotfix = shop(11).plus(builds.kept(1, first));
+    deploy(hotfix);
+    cluster.raise(2);
+    assertRefused(second, hotfix, "keep-release 2", "give the migration a version above 2");
+  }
+
+  @Test
   void aBuildThatLacksTheGroupsVersionIsRefused() throws IOException {
     begin();
     deploy(second);
@@ -102,7 +111,7 @@ class WrongBuildTest extends Shops {
     begin();
     deploy(second);
     cluster.raise(2);
-    assertRefused(first, second, "supports only version 1");
+    assertRefused(first, second, "supports only version 1", "keep-release 2");
     assertRefused(shop(2).plus(builds.kept(1, first)), second, "keep-release 2");
     assertRefused(second.plus(shop(12)), second, "keep-release 2");
   }
@@ -135,6 +144,30 @@ class WrongBuildTest extends Shops {
     assertThat(cluster.leader().status().membership().featureLevel()).isZero();
     cluster.start(3, machine(untimed));
     assertThat(cluster.rows(3)).containsExactly("a:1");
+  }
+
+  @Test
+  void aLaggingMemberInstallsNoCheckpointOfAHotfixThatItLacks() throws IOException {
+    begin();
+    cluster.stop(3);
+    String hotfix = hash(shop(11));
+    cluster.options = options -> options.preset().trailingEntries(0).acceptRelease(hotfix);
+    cluster.start(1, machine(shop(11)));
+    cluster.start(2, machine(shop(11)));
+    cluster.write(1, "b");
+    cluster.tick(40);
+    cluster.await(cluster.node(1).takeSnapshot());
+    cluster.await(cluster.node(2).takeSnapshot());
+
+    cluster.options = NodeOptions.Builder::preset;
+    cluster.start(3, machine(first));
+    cluster.until(cluster.node(3).terminated()::isDone);
+    assertThatThrownBy(cluster.node(3).terminated()::join)
+        .hasStackTraceContaining("the group runs the release " + hotfix);
+    assertThat(cluster.databases(3).resolve("group-1/previous")).doesNotExist();
+    accept(shop(11));
+    cluster.start(3, machine(shop(11)));
+    assertThat(cluster.rows(3)).containsExactly("a:1", "b:11");
   }
 
   @Test

@@ -116,8 +116,7 @@ public final class PreviousQueries<M, Q, A> implements QueryHandler<M, Q, A> {
     isKeepable = true;
   }
 
-  private @Nullable A run(Call call, Callable<@Nullable Object> answer)
-      throws Exception {
+  private @Nullable A run(Call call, Callable<@Nullable Object> answer) throws Exception {
     Codec<Object> old = call.release.protocol.answers();
     Optional<byte[]> bytes =
         KeptRelease.call(call.machine, () -> Optional.ofNullable(answer.call()).map(old::encode));

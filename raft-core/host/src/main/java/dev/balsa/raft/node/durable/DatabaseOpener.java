@@ -76,7 +76,7 @@ final class DatabaseOpener {
     files.deleteCheckpoints();
     FileTrees.create(files.data());
     try {
-      long index = machine.open(binding);
+      long index = openMachine(lastIndex);
       state.onOpened();
       requireWithinLog(index, lastIndex);
       if (!isImport && interrupted.isEmpty()) {
@@ -105,6 +105,17 @@ final class DatabaseOpener {
     if (isImport) {
       // They are another cluster's states, at indexes that this one will use as well.
       files.deleteReceivedUpTo(Long.MAX_VALUE);
+    }
+  }
+
+  private long openMachine(long lastIndex) throws IOException {
+    try {
+      return machine.open(binding);
+    } catch (IOException | RuntimeException e) {
+      if (!isImport && Failures.corruption(e) == null && !Failures.isTransient(e)) {
+        state.release().maybeBlameBuild(e, lastIndex);
+      }
+      throw e;
     }
   }
 

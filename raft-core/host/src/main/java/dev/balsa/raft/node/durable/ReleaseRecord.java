@@ -104,29 +104,54 @@ final class ReleaseRecord {
   }
 
   private void requireFit(MachineControl build, Matcher stored) throws IOException {
-    int used = versionOf(stored);
-    String expected = stored.group(3);
-    String own = used > build.supportedVersion() ? null : build.releaseHash(used);
-    if (expected.equals(own) || Objects.equals(own, "")) {
+    String finding = misfit(build, stored);
+    if (finding == null) {
       return;
     }
     // Without code for the version, the setting names the build's own release.
-    String named = own != null ? own : build.releaseHash(build.supportedVersion());
-    boolean canStart = used <= build.supportedVersion() && !Objects.equals(named, "");
-    String finding =
-        "the group runs the release %s at application version %s, but this build has %s for that version"
-            .formatted(expected, used, own == null ? "no code" : "the release " + own);
-    if (canStart && context.options.acceptRelease().equals(named)) {
-      LOG.warn("group {}: {}; node.accept-release lets it start", group, finding);
-      return;
+    int used = versionOf(stored);
+    String named =
+        build.releaseHash(used < build.oldestRunnableVersion() ? build.supportedVersion() : used);
+    if (used > build.supportedVersion() || Objects.equals(named, "")) {
+      throw refusal(stored, finding, "", null);
+    } else if (!context.options.acceptRelease().equals(named)) {
+      String override =
+          " Only if the group has halted or the deployed jar is lost, start this build with --node.accept-release=";
+      throw refusal(stored, finding, override + named + ".", null);
     }
+    LOG.warn("group {}: {}; node.accept-release lets it start", group, finding);
+  }
+
+  /**
+   * A wrong build can fail to open the database, as with other migrations. This then throws the
+   * refusal, because that failure's own advice would only lead to it.
+   */
+  void maybeBlameBuild(Exception failure, long lastIndex) throws IOException {
+    Matcher stored = read(file, lastIndex);
+    String finding = stored == null || control == null ? null : misfit(control, stored);
+    if (stored != null && finding != null) {
+      throw refusal(
+          stored, finding, " This build also fails with: " + failure.getMessage() + ".", failure);
+    }
+  }
+
+  /** Null if the build has the stored release, or cannot be hashed. */
+  private static @Nullable String misfit(MachineControl build, Matcher stored) {
+    int used = versionOf(stored);
+    String own = used > build.supportedVersion() ? null : build.releaseHash(used);
+    return stored.group(3).equals(own) || Objects.equals(own, "")
+        ? null
+        : "the group runs the release %s at application version %s, but this build has %s for that version"
+            .formatted(stored.group(3), used, own == null ? "no code" : "the release " + own);
+  }
+
+  private IOException refusal(
+      Matcher stored, String finding, String more, @Nullable Exception cause) {
     context.state.wrongBuilds.put(group, finding);
-    String override =
-        " Only if the group has halted or the deployed jar is lost, start this build with --node.accept-release=%s."
-            .formatted(named);
-    throw new IOException(
+    return new IOException(
         "%s. Start the jar that the other members run. To deploy new code, run 'balsa-admin keep-release %s DEPLOYED_JAR' in the project, and build again.%s This member's data is kept (see docs/4-operate/runbook.md#wrong-build)"
-            .formatted(finding, used, canStart ? override : ""));
+            .formatted(finding, versionOf(stored), more),
+        cause);
   }
 
   /** The database has been opened or replaced, and is at this index. */
