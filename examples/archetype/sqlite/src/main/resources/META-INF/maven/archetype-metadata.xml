@@ -25,7 +25,7 @@
     <fileSet filtered="true" packaged="true" encoding="UTF-8">
       <directory>src/test/java</directory>
       <includes>
-        <include>*.java</include>
+        <include>__className__*.java</include>
       </includes>
     </fileSet>
     <fileSet>
