@@ -64,6 +64,7 @@ final class HostCalls {
     add("isRestoring/0", RawNode::isRestoring);
     add("snapshotWantedAt/0", RawNode::snapshotWantedAt);
     add("firstCorruptIndex/0", RawNode::firstCorruptIndex);
+    add("membershipBeforeTorn/0", RawNode::membershipBeforeTorn);
     add("cachedEntries/1", raw -> raw.cachedEntries(List.of(EntryId.ZERO, raw.status().last())));
     add("isOfOtherFounding/1", raw -> raw.isOfOtherFounding(Peer.of(2, 1).saysTimeoutNow(1)));
     for (long id : IDS) {
@@ -160,6 +161,13 @@ final class HostCalls {
     add("restoreFromLeader/0", RawNode::restoreFromLeader);
     add("onStateLost/0", RawNode::onStateLost);
     add("setCorruptEntries/2", raw -> raw.setCorruptEntries(List.of(raw.status().last()), true));
+    add(
+        "setTornEntries/2",
+        raw -> {
+          raw.setCorruptEntries(List.of(raw.status().last()), true);
+          raw.setTornEntries(List.of(raw.status().last()), false);
+          raw.campaign();
+        });
     add("setForgottenLog/1", raw -> raw.setForgottenLog(TestNode.id(1, 5)));
     add("enableReplacement/0", RawNode::enableReplacement);
     add("startAsReplacement/1", raw -> raw.startAsReplacement(false));
