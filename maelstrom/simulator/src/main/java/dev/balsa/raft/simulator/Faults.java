@@ -510,11 +510,12 @@ public final class Faults {
   static Faults tornChurn() {
     Faults cuts = tornPowerCuts();
     Faults changes =
-        all(FaultKind.GROWTH, FaultKind.PROMOTION, FaultKind.DEMOTION, FaultKind.RESHUFFLE);
+        all(FaultKind.GROWTH, FaultKind.PROMOTION, FaultKind.DEMOTION);
+    Faults joint = everySecond(FaultKind.RESHUFFLE);
     return new Faults(
-            cuts.enabled.or(changes.enabled),
+            cuts.enabled.or(changes.enabled).or(joint.enabled),
             (chance, horizon) ->
-                Stream.concat(cuts.plan.draw(chance, horizon), changes.plan.draw(chance, horizon)))
+                Stream.of(cuts, changes, joint).flatMap(each -> each.plan.draw(chance, horizon)))
         .withRepair();
   }
 

@@ -88,12 +88,6 @@ public record Profile(String name, String story, int members, Duration duration,
               3,
               MINUTE,
               Faults.tornPowerCuts().withRepairInHalf()),
-          new Profile(
-              "torn-churn",
-              "torn power cuts with repair on, while members come, go and change what they are",
-              3,
-              MINUTE,
-              Faults.tornChurn()),
           of("leader-isolated", "the leader is isolated", 5, FaultKind.LOST_LEADER),
           of(
               "leader-rejoins",
@@ -554,7 +548,13 @@ public record Profile(String name, String story, int members, Duration duration,
               "hosts die one after another, and the cluster replaces each with no operator",
               3,
               HALF_MINUTE,
-              Faults.unattendedDeaths()));
+              Faults.unattendedDeaths()),
+          new Profile(
+              "torn-churn",
+              "torn power cuts with repair on, while members come, go and change what they are",
+              3,
+              MINUTE,
+              Faults.tornChurn()));
 
   private static Profile of(String name, String story, int members, FaultKind... kinds) {
     return new Profile(name, story, members, MINUTE, Faults.all(kinds));

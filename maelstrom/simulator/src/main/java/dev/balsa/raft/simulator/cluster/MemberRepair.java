@@ -79,7 +79,9 @@ public final class MemberRepair {
 
   /** Whether it would found the cluster again if other founders did. */
   public boolean takesItselfForNew() {
-    return !isIntact() && stage == Stage.EMPTIED;
+    // It may have reported the loss while its disk was full, and then forgets it at a restart.
+    return !isIntact()
+        && (stage == Stage.EMPTIED || (stage == Stage.REPLACEMENT && member.disk().looksNew()));
   }
 
   /** Whether it is a backup that the member has not recognized yet. */

@@ -660,6 +660,16 @@ public final class SimulatedDisk {
     }
   }
 
+  /** Whether a start after a power cut would find no entry, and no record of an earlier log. */
+  public boolean looksNew() {
+    try (Wal wal = Wal.open(config(volume.image()).withRepair(true))) {
+      RecoveredLog log = wal.recover(Observed.GROUP);
+      return !wal.directoryState().isReplacement() && (log == null || log.lastIndex() == 0);
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
   /** Opens a copy of a disk as a start would. If its state is lost, the log is empty or throws. */
   public static LogEngine openCopy(WalConfig config) throws IOException {
     try {

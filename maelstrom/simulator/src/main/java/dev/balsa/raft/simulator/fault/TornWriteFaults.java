@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.fault;
 
+import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.simulator.host.Cluster;
 import dev.balsa.raft.simulator.host.Machine;
 import dev.balsa.raft.simulator.time.SeededRandom;
@@ -24,7 +25,28 @@ record TornWriteFaults(Cluster<?> world, SeededRandom chance) {
   /** A cure writes a vote and then an entry, with a write and a sync each. */
   private static final int CURE_OPERATIONS = 6;
 
+  /** For how many election timeouts a further cut waits for a joint configuration. */
+  private static final int JOINT_TIMEOUTS = 20;
+
   void begin() {
+    cutInNextSync();
+    if (chance.oneIn(2)) {
+      cutInNextJointChange(world.scheduler().now() + world.timeouts(JOINT_TIMEOUTS));
+    }
+  }
+
+  /** A joint configuration is too short-lived for a cut at a random time to meet it. */
+  private void cutInNextJointChange(long deadline) {
+    if (world.members().stream()
+        .flatMap(member -> member.nodes().stream())
+        .anyMatch(node -> node.status().role() == RoleType.LEADER && node.status().membership().isJoint())) {
+      cutInNextSync();
+    } else if (world.scheduler().now() < deadline) {
+      world.scheduleIfOpen(world.options().tick().toNanos(), () -> cutInNextJointChange(deadline));
+    }
+  }
+
+  private void cutInNextSync() {
     CrashMode mode = chance.oneIn(3) ? CrashMode.TEAR_SECTORS : CrashMode.KEEP_SUBSET;
     List<Machine> members = List.copyOf(world.members());
     boolean[] hasBegun = {false};

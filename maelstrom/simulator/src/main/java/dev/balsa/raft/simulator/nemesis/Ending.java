@@ -27,8 +27,8 @@ public final class Ending<R> {
   /** In how many election timeouts every member must have served a write and a read. */
   private static final int LIVENESS_TIMEOUTS = 20;
 
-  /** For how many more the drop of a torn entry waits for a silent learner. */
-  private static final int LEARNER_TIMEOUTS = 30;
+  /** A silent learner is awaited for 30 more after a discarded write, and again before a drop. */
+  private static final int LEARNER_TIMEOUTS = 2 * 30;
 
   /** How many elections that may take. */
   private static final int LIVENESS_TERMS = 20;
@@ -171,7 +171,7 @@ public final class Ending<R> {
     probes.forEach(Probe::write);
     BooleanSupplier haveServed =
         () -> probes.stream().allMatch(probe -> probe.done || !probe.mustServe());
-    boolean awaitsLearner = maySeekDropWithoutLearner(isHealed);
+    boolean awaitsLearner = mayAwaitLearner(isHealed);
     if (!await(
         world.timeouts(LIVENESS_TIMEOUTS + (awaitsLearner ? LEARNER_TIMEOUTS : 0)), haveServed)) {
       if (new TornWrites(world).excusesWait(each -> isHealed.test(world.member(each.id())))) {
@@ -191,9 +191,10 @@ public final class Ending<R> {
     return world.verdict().violation() == null;
   }
 
-  private boolean maySeekDropWithoutLearner(Predicate<SimulatedMember<R>> isHealed) {
-    return world.members().stream()
-        .filter(SimulatedMember::hasTornEntry)
+  private boolean mayAwaitLearner(Predicate<SimulatedMember<R>> isHealed) {
+    return world.members().stream().anyMatch(member -> member.disk().volume().wasReordered())
+        && world.members().stream()
+        .filter(SimulatedMember::isUp)
         .flatMapToLong(member -> Arrays.stream(member.view().membership().learners().toArray()))
         .mapToObj(world::member)
         .anyMatch(learner -> !isHealed.test(learner) || !world.isSound(learner.id()));

@@ -51,6 +51,8 @@ class DrillsTest {
     undrilled.remove("problem-" + ProblemKind.COPY_STALLED);
     // The simulated machines' codecs never fail. UnencodableStateTest follows this advice.
     undrilled.remove("problem-" + ProblemKind.STATE_UNENCODABLE);
+    // It needs a power cut beside a voter that stays away. PowerCutDrillsTest follows this advice.
+    undrilled.remove("problem-" + ProblemKind.TORN_WRITE);
     for (int i = 0; i < drills.size(); i++) {
       // The later drills get even seeds, which have databases.
       long seed = i < 11 ? i + 1L : 2;
