@@ -9,38 +9,53 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.IntFunction;
 import java.util.stream.Stream;
 
 /**
  * Copies of three members' directories from before and after one write. From those it builds what a
  * power cut during that write can leave.
+ *
+ * @param answered how many commands were answered before that write
  */
-record PowerCut(Path before, Path after) {
+record PowerCut(Path before, Path after, int answered) {
   /** What has reached a member's disk. */
   enum Stored {
     NOTHING,
     ALL,
-    ONLY_THE_LAST_SECTOR
+    ONLY_THE_TRAILER
   }
 
+  // As in docs/6-internals/wal-format.md.
   private static final int SECTOR_BYTES = 4096;
+  private static final int TYPE_OFFSET = 5;
+  private static final byte TRAILER = 2;
 
   /**
-   * Sends a request that writes one entry to the idle group 1, whose members run in {@code live}.
+   * Sends a request that writes one entry to group 1, whose members run in {@code live}. If a tick
+   * or an election writes another meanwhile, it sends the request with the next number.
    */
-  static PowerCut during(String request, List<ServiceMember> members, Path live, Path copies)
+  static PowerCut during(
+      IntFunction<String> request, List<ServiceMember> members, Path live, Path copies)
       throws IOException {
-    Files.createDirectories(copies);
-    PowerCut cut = new PowerCut(copies.resolve("before"), copies.resolve("after"));
-    copyWhenAllHaveCommitted(members, live, cut.before);
-    members.get(0).call(request);
-    copyWhenAllHaveCommitted(members, live, cut.after);
-    return cut;
+    ServiceMember first = members.get(0);
+    for (int attempt = 0; ; attempt++) {
+      Path folder = Files.createDirectories(copies.resolve("attempt-" + attempt));
+      long last = Long.parseLong(first.call("last 1"));
+      int total = copyWhenAllHaveCommitted(members, live, folder.resolve("before"));
+      first.call(request.apply(attempt));
+      copyWhenAllHaveCommitted(members, live, folder.resolve("after"));
+      if (Long.parseLong(first.call("last 1")) == last + 1) {
+        return new PowerCut(folder.resolve("before"), folder.resolve("after"), total);
+      }
+    }
   }
 
-  private static void copyWhenAllHaveCommitted(List<ServiceMember> members, Path live, Path copy) {
-    members.forEach(member -> member.call("read 1"));
+  /** Returns the number of commands. */
+  private static int copyWhenAllHaveCommitted(List<ServiceMember> members, Path live, Path copy) {
+    List<String> totals = members.stream().map(member -> member.call("read 1")).toList();
     Cluster.copyTree(live, copy);
+    return Integer.parseInt(totals.get(0).split(" ", -1)[0]);
   }
 
   /** Creates the member's directory. */
@@ -55,13 +70,14 @@ record PowerCut(Path before, Path after) {
             Files.readAllBytes(after.resolve(name).resolve(member.directory().relativize(segment)));
         if (!Arrays.equals(old, written)) {
           changed++;
+          int end = endOfFirstBatch(old, written);
           int from =
               switch (stored) {
-                case NOTHING -> old.length;
+                case NOTHING -> end;
                 case ALL -> 0;
-                case ONLY_THE_LAST_SECTOR -> lastChangedSector(old, written);
+                case ONLY_THE_TRAILER -> end - SECTOR_BYTES;
               };
-          System.arraycopy(written, from, old, from, old.length - from);
+          System.arraycopy(written, from, old, from, end - from);
           Files.write(segment, old);
         }
       }
@@ -69,11 +85,14 @@ record PowerCut(Path before, Path after) {
     assertThat(changed).as("segments that the write has changed").isOne();
   }
 
-  private static int lastChangedSector(byte[] old, byte[] written) {
-    int last = old.length - 1;
-    while (old[last] == written[last]) {
-      last--;
+  /** A later batch, such as a configuration's second copy, would show that the first was synced. */
+  private static int endOfFirstBatch(byte[] old, byte[] written) {
+    int sector = Arrays.mismatch(old, written) / SECTOR_BYTES * SECTOR_BYTES;
+    byte[] magic = Arrays.copyOfRange(written, sector, sector + Integer.BYTES);
+    while (written[sector + TYPE_OFFSET] != TRAILER
+        || !Arrays.equals(magic, Arrays.copyOfRange(written, sector, sector + Integer.BYTES))) {
+      sector += SECTOR_BYTES;
     }
-    return last - last % SECTOR_BYTES;
+    return sector + SECTOR_BYTES;
   }
 }

@@ -3,7 +3,7 @@ package dev.balsa.compatibility;
 
 import static dev.balsa.compatibility.PowerCut.Stored.ALL;
 import static dev.balsa.compatibility.PowerCut.Stored.NOTHING;
-import static dev.balsa.compatibility.PowerCut.Stored.ONLY_THE_LAST_SECTOR;
+import static dev.balsa.compatibility.PowerCut.Stored.ONLY_THE_TRAILER;
 import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -34,8 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 class PowerCutIT {
   private static final Build OLD = Build.RELEASE_FFD1AF3B;
   private static final Build NEW = Build.THIS_JVM;
-  private static final Stored TORN = ONLY_THE_LAST_SECTOR;
-  private static final int ANSWERED = 5;
+  private static final Stored TORN = ONLY_THE_TRAILER;
 
   private static List<String> addresses;
   private static PowerCut inACommand;
@@ -54,12 +53,13 @@ class PowerCutIT {
         member.call("create 1");
       }
       members.forEach(member -> ShardService.await(member, "level 1", "" + OLD.featureLevel()));
-      for (int i = 1; i <= ANSWERED; i++) {
+      for (int i = 1; i <= 5; i++) {
         members.get(0).call("add-once 1 answered-" + i);
       }
-      inACommand = PowerCut.during("add-once 1 last", members, live, home.resolve("command"));
-      String addLearner = "add-learner 1 4 " + ServiceMember.freeAddresses(1).get(0);
-      inAConfiguration = PowerCut.during(addLearner, members, live, home.resolve("configuration"));
+      inACommand =
+          PowerCut.during(n -> "add-once 1 last-" + n, members, live, home.resolve("command"));
+      inAConfiguration =
+          PowerCut.during(n -> "set-note 1 " + n, members, live, home.resolve("configuration"));
     } finally {
       members.forEach(ServiceMember::kill);
     }
@@ -124,7 +124,7 @@ class PowerCutIT {
   void anOldMemberThatLacksTheWriteGrantsTheDrop() throws IOException {
     cutPower(inACommand, TORN, TORN, NOTHING);
     restart(NEW, NEW, OLD);
-    assertServes(ANSWERED);
+    assertServes(inACommand.answered());
   }
 
   @Test
@@ -133,7 +133,7 @@ class PowerCutIT {
     restart(NEW, NEW);
     awaitOnAll("[ENTRIES BLOCKED]");
     members.get(2).start(OLD);
-    assertServes(ANSWERED + 1);
+    assertServes(inACommand.answered() + 1);
   }
 
   /** The old release leaves no sign that the write was the last one. */
@@ -149,7 +149,7 @@ class PowerCutIT {
     awaitOnAll("[ENTRIES BLOCKED]");
     await("the advice to recover", () -> advice().equals(List.of(Step.Action.RECOVER)));
     assertThat(members.get(0).call("recover 1")).isEqualTo("ok");
-    assertServes(ANSWERED);
+    assertServes(inACommand.answered());
   }
 
   @Test
@@ -164,10 +164,10 @@ class PowerCutIT {
     awaitOnAll("[ENTRIES BLOCKED]");
 
     restart(Build.CURRENT, NEW, NEW);
-    assertServes(ANSWERED);
+    assertServes(inACommand.answered());
 
     restart(OLD, OLD, OLD);
-    assertServes(ANSWERED + 1);
+    assertServes(inACommand.answered() + 1);
     assertKeepsTheTornWrite(members.get(0));
   }
 
@@ -183,6 +183,6 @@ class PowerCutIT {
     restart(OLD, OLD);
     awaitOnAll("[STATE BLOCKED]");
     members.get(2).start(NEW);
-    assertServes(ANSWERED + 1);
+    assertServes(inAConfiguration.answered());
   }
 }

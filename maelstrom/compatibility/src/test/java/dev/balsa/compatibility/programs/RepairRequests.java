@@ -4,6 +4,7 @@ package dev.balsa.compatibility.programs;
 import dev.balsa.raft.diagnosis.HostReport;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import java.util.Base64;
@@ -18,10 +19,13 @@ final class RepairRequests {
       case "repairs" ->
           node.repairs().stream().map(each -> each.kind() + " " + each.phase()).toList();
       case "report" -> Base64.getEncoder().encodeToString(HostReport.of(node).encode());
-      case "add-learner" -> {
-        // The note makes the entry too long for the copy in its batch's trailer.
-        Member learner = Member.of(Long.parseLong(words[2]), words[3] + "\n" + "x".repeat(5_000));
-        node.requestMembershipChange(MembershipChange.none().addLearner(learner)).join();
+      case "last" -> node.status().last().index();
+      case "set-note" -> {
+        Member self = node.status().membership().member(node.self().id());
+        // The padding makes the entry too long for the copy in its batch's trailer.
+        String context = Members.addressOf(self) + "\n" + words[2] + "x".repeat(5_000);
+        node.requestMembershipChange(MembershipChange.none().updateContext(self.id(), context))
+            .join();
         yield "ok";
       }
       case "recover" -> {
