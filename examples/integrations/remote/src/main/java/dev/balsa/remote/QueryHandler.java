@@ -43,17 +43,18 @@ public interface QueryHandler<M, Q, A> {
   default <T extends Q> QueryHandler<M, Q, A> withReport(
       Class<T> type, BiFunction<M, T, Report<? extends A>> report) {
     Objects.requireNonNull(report, "report");
-    return new ReportHandler<>(
-        this,
-        Objects.requireNonNull(type, "type"),
-        (machine, query) -> report.apply(machine, type.cast(query)));
+    return PreviousQueries.aroundAgain(
+        new ReportHandler<>(
+            this,
+            Objects.requireNonNull(type, "type"),
+            (machine, query) -> report.apply(machine, type.cast(query))));
   }
 
   /**
    * Returns a handler that lets the previous release answer each query, report and watch that it
-   * can decode, until the application version is raised. This handler answers the others. Call it
-   * last, and keep the result in a static final field of the machine, where the next release finds
-   * it. Without such a field, each query fails.
+   * can decode, until the application version is raised. This handler answers the others. Keep the
+   * result in a static final field of the machine, where the next release finds it. Without such a
+   * field, each query fails.
    *
    * @param protocol this release's
    */

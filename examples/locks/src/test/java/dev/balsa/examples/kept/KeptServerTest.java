@@ -192,6 +192,15 @@ class KeptServerTest {
   }
 
   @Test
+  void aReportThatIsAddedLastAlsoRunsTheOldCode() throws Exception {
+    String calls = PREVIOUS + ".withReport(Total.class, Shop::total)";
+    start(release(1, calls));
+    add();
+    start(release(2, calls).plus(builds.kept(1, running)));
+    assertThat(ask("Total")).contains("total 1 in 1");
+  }
+
+  @Test
   void anUrgentFixAnswersAtOnceAndCanBeKeptLater() throws Exception {
     Build first = release(1, PREVIOUS);
     start(first);

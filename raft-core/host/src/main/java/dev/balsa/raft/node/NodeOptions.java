@@ -355,8 +355,8 @@ public record NodeOptions(
   /**
    * The hash of a release that this member runs although its group has run another one at the same
    * application version. It is for a machine that calls {@code runPreviousRelease}, if the group
-   * has halted or the deployed jar is lost. The refused start prints the value. Default empty, for
-   * none.
+   * has halted, the deployed jar is lost, or this member has run a wrong build. The refused start
+   * prints the value. Default empty, for none.
    */
   public String acceptRelease() {
     return ACCEPT_RELEASE.in(extras);

@@ -7,14 +7,16 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.MigrationControl;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Compares the hosts' builds with their groups' application versions, by findings that older
- * releases neither make nor read.
+ * Compares the hosts' builds with their groups' application versions, and with each other. Older
+ * releases do not make these findings.
  */
 @NullMarked
 final class BuildRules {
@@ -87,7 +89,6 @@ final class BuildRules {
 
   static List<String> notices(List<GroupView> groups) {
     List<String> notices = new ArrayList<>();
-    List<Long> mixed = new ArrayList<>();
     for (GroupView group : groups) {
       int supported = group.current.stream().mapToInt(BuildRules::pendingVersion).min().orElse(0);
       // While a member is down or has the old build, the deploy is not over.
@@ -99,26 +100,58 @@ final class BuildRules {
             "%s: all members support application version %s, and its new code does not run yet; once no rollback is needed, run 'balsa-admin raise-version %s' (see docs/4-operate/runbook.md#raise-pending)"
                 .formatted(Step.named("group", List.of(group.id)), supported, supported));
       }
-      if (runsSeveralReleases(group)) {
-        mixed.add(group.id);
-      }
-    }
-    if (!mixed.isEmpty()) {
-      notices.add(
-          "%s: the hosts run different builds at one application version, and may store different rows; start all with the same build (see docs/4-operate/runbook.md#wrong-build)"
-              .formatted(Step.named("group", mixed)));
     }
     return notices;
   }
 
   /** No start is refused for that among founders, after a restore, or with node.accept-release. */
-  private static boolean runsSeveralReleases(GroupView group) {
-    List<String> releases =
+  static void findOtherBuilds(ServiceRules service, GroupView group) {
+    String usual = usualRelease(group);
+    List<Long> odd = group.hosts(each -> differs(each, usual));
+    if (!odd.isEmpty()) {
+      String detail =
+          "different builds run application version %s, so rows can differ; the start needs --node.accept-release=%s (see docs/4-operate/runbook.md#wrong-build)"
+              .formatted(versionOf(usual), usual.substring(usual.indexOf(' ') + 1));
+      List<Step> steps =
+          List.of(group.step(Action.DEPLOY_BUILD, odd), group.step(Action.CHECK, List.of()));
+      service.found.add(
+          new Problem(
+              ProblemKind.REPLICAS_DIFFER, List.of(group.id), odd, detail, steps, List.of()));
+    }
+  }
+
+  static boolean runsOtherBuild(GroupView group, ReplicaReport replica) {
+    return differs(replica, usualRelease(group));
+  }
+
+  /** An older Balsa reports no release, and a replica that lags may be at an earlier version. */
+  private static boolean differs(ReplicaReport replica, String usual) {
+    String own = releaseOf(replica);
+    return !own.isEmpty() && !own.equals(usual) && versionOf(own) == versionOf(usual);
+  }
+
+  /** What most voters run at the highest version; in a tie, what the leader runs. */
+  private static String usualRelease(GroupView group) {
+    List<String> votes =
         group.current.stream()
-            .map(each -> each.findings().getOrDefault(RELEASE, ""))
-            .distinct()
+            .filter(each -> group.voters.contains(each.host()))
+            .map(BuildRules::releaseOf)
             .toList();
-    return releases.stream().map(each -> each.replaceFirst(" .*", "")).distinct().count()
-        < releases.size();
+    return group.current.stream()
+        .sorted(GroupView.LATEST.reversed())
+        .map(BuildRules::releaseOf)
+        .max(
+            Comparator.comparingInt(BuildRules::versionOf)
+                .thenComparingInt(release -> Collections.frequency(votes, release)))
+        .orElse("");
+  }
+
+  private static String releaseOf(ReplicaReport replica) {
+    String text = replica.findings().getOrDefault(RELEASE, "");
+    return text.matches("\\d{1,9} \\p{XDigit}{16}") ? text : "";
+  }
+
+  private static int versionOf(String release) {
+    return release.isEmpty() ? 0 : Integer.parseInt(release.substring(0, release.indexOf(' ')));
   }
 }

@@ -44,6 +44,7 @@ public final class HostReport {
   private static final Codec<CopyReport> UNFINISHED = Codec.of(CopyReport.class);
   private static final Codec<CatalogReport> CATALOG = Codec.of(CatalogReport.class);
   private static final Codec<ReleaseReport> RELEASE = Codec.of(ReleaseReport.class);
+  private static final Codec<BuildReport> BUILD = Codec.of(BuildReport.class);
 
   private final long host;
   final List<ReplicaReport> replicas;
@@ -112,7 +113,7 @@ public final class HostReport {
     unfinished.forEach(each -> this.unfinished.put(each.group(), each));
     this.zones = zones;
     this.host = host;
-    this.replicas = List.copyOf(replicas);
+    this.replicas = new ArrayList<>(replicas); // changed only by decode
     this.shards = shards;
     this.connected = connected;
     this.catalog = catalog;
@@ -282,7 +283,10 @@ public final class HostReport {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (DataOutputStream out = new DataOutputStream(new DeflaterOutputStream(bytes))) {
       out.writeLong(host);
-      write(out, REPLICA, replicas);
+      write(
+          out,
+          REPLICA,
+          replicas.stream().map(each -> BuildReport.replaceIn(each, Map.of())).toList());
       write(out, SHARD, shards);
       write(out, Codec.LONG, connected);
       write(out, CATALOG, List.of(catalog));
@@ -292,6 +296,13 @@ public final class HostReport {
       write(out, ZONE, zones);
       write(out, UNFINISHED, List.copyOf(unfinished.values()));
       write(out, RELEASE, releases);
+      write(
+          out,
+          BUILD,
+          replicas.stream()
+              .map(BuildReport::of)
+              .filter(each -> !each.findings().isEmpty())
+              .toList());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -312,18 +323,26 @@ public final class HostReport {
   public static HostReport decode(byte[] bytes) throws IOException {
     try (InflaterInputStream inflated = new InflaterInputStream(new ByteArrayInputStream(bytes))) {
       DataInputStream in = streamOf(inflated.readNBytes(MAX_INFLATED_BYTES));
-      return new HostReport(
-          in.readLong(),
-          read(in, REPLICA),
-          read(in, SHARD),
-          read(in, Codec.LONG),
-          read(in, CATALOG).get(0),
-          in.available() > 0 ? read(in, DETAILS) : List.of(),
-          in.available() > 0 ? read(in, COPY) : List.of(),
-          in.available() > 0 ? read(in, CHECK) : List.of(),
-          in.available() > 0 ? read(in, ZONE) : List.of(),
-          in.available() > 0 ? read(in, UNFINISHED) : List.of(),
-          in.available() > 0 ? read(in, RELEASE) : List.of());
+      HostReport report =
+          new HostReport(
+              in.readLong(),
+              read(in, REPLICA),
+              read(in, SHARD),
+              read(in, Codec.LONG),
+              read(in, CATALOG).get(0),
+              in.available() > 0 ? read(in, DETAILS) : List.of(),
+              in.available() > 0 ? read(in, COPY) : List.of(),
+              in.available() > 0 ? read(in, CHECK) : List.of(),
+              in.available() > 0 ? read(in, ZONE) : List.of(),
+              in.available() > 0 ? read(in, UNFINISHED) : List.of(),
+              in.available() > 0 ? read(in, RELEASE) : List.of());
+      Map<Long, Map<String, String>> builds = new TreeMap<>();
+      if (in.available() > 0) {
+        read(in, BUILD).forEach(each -> builds.put(each.group(), each.findings()));
+      }
+      report.replicas.replaceAll(
+          each -> BuildReport.replaceIn(each, builds.getOrDefault(each.group(), Map.of())));
+      return report;
     } catch (RuntimeException e) {
       throw new IOException("malformed host report: " + e, e);
     }

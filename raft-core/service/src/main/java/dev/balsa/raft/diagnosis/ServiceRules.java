@@ -174,6 +174,7 @@ final class ServiceRules {
     }
     replicas.findRepairs();
     replicas.findDifference();
+    BuildRules.findOtherBuilds(this, group);
     BuildRules.findMissingCode(group);
     placement.findStrangers();
     SessionTableRules.findFullTable(group);

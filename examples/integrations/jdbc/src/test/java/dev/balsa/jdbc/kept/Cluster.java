@@ -2,6 +2,7 @@
 package dev.balsa.jdbc.kept;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupWriter;
@@ -147,9 +148,12 @@ final class Cluster implements AutoCloseable {
     return Backup.open(file);
   }
 
+  /** As {@code status} gets them. */
   private List<HostReport> reports() {
     tick(30);
-    return nodes.values().stream().map(HostReport::of).toList();
+    return nodes.values().stream()
+        .map(node -> assertDoesNotThrow(() -> HostReport.decode(HostReport.of(node).encode())))
+        .toList();
   }
 
   List<Problem> problems() {

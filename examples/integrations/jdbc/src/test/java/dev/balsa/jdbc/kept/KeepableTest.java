@@ -53,7 +53,8 @@ class KeepableTest extends Shops {
     assertThatThrownBy(() -> runCommand(withColumn(shop(3), 2).plus(builds.kept(2, javaOnly))))
         .hasMessageContaining("make the change in one to version 3");
     assertThatThrownBy(() -> runCommand(third.plus(builds.kept(3, second))))
-        .hasMessageContaining("it was kept as version 3, but is version 2");
+        .hasMessageContainingAll(
+            "it was kept as version 3, but is version 2", "If it shows 3, first raise");
   }
 
   @Test
@@ -69,7 +70,7 @@ class KeepableTest extends Shops {
     Build passes =
         withSchema(builds.compile(source.replace("Release()", "Release(new Fees())"), FEES));
     assertThatThrownBy(() -> runCommand(passes))
-        .hasMessageContaining("runPreviousRelease got a com.example.Fees");
+        .hasMessageContainingAll("runPreviousRelease got a com.example.Fees", "shaded");
 
     Class<?> takes =
         inFolder(withSchema(builds.compile(source.replace("Shop()", "Shop(Fees fees)"), FEES)));

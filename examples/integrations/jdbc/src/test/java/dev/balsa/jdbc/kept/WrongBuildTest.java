@@ -1,15 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc.kept;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.diagnosis.HostReport;
+import dev.balsa.raft.diagnosis.Problem;
+import dev.balsa.raft.diagnosis.ProblemKind;
+import dev.balsa.raft.diagnosis.Step;
+import dev.balsa.raft.diagnosis.Step.Action;
+import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.release.Builds.Build;
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.zip.InflaterInputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -67,7 +79,7 @@ class WrongBuildTest extends Shops {
     assertRefused(
         withColumn(shop(2), 2),
         first,
-        "the group runs the release " + hash(first) + " at application version 1",
+        "this member has run the release " + hash(first) + " at application version 1",
         "balsa-admin keep-release 1 DEPLOYED_JAR",
         "--node.accept-release=" + hash(withColumn(shop(2), 2)));
   }
@@ -176,7 +188,100 @@ class WrongBuildTest extends Shops {
     cluster.start(2, machine(first));
     cluster.start(3, machine(shop(11)));
     cluster.tick(40);
-    assertThat(cluster.notices()).singleElement().asString().contains("different builds");
+    cluster.write(1, "a");
+    assertOddBuild(3, first);
+
+    assertThatThrownBy(() -> cluster.start(3, machine(first)))
+        .hasMessageContainingAll("this member has run", "if the others already run this build");
+    accept(first);
+    cluster.start(3, machine(first));
+    assertThat(cluster.problems()).isEmpty();
+    assertThat(cluster.write(3, "b")).isEqualTo(1);
+  }
+
+  private void assertOddBuild(long host, Build usual) {
+    assertThat(cluster.problems()).hasSize(1);
+    Problem problem = cluster.problems().get(0);
+    assertThat(problem.kind()).isEqualTo(ProblemKind.REPLICAS_DIFFER);
+    assertThat(problem.hosts()).containsExactly(host);
+    assertThat(problem.detail()).contains("--node.accept-release=" + hash(usual));
+    assertThat(problem.steps())
+        .map(Step::action)
+        .containsExactly(Action.DEPLOY_BUILD, Action.CHECK);
+  }
+
+  @Test
+  void statusNamesAMemberThatHasMissedAHotfix() throws IOException {
+    begin();
+    accept(shop(11));
+    cluster.start(2, machine(shop(11)));
+    cluster.start(3, machine(shop(11)));
+    assertOddBuild(1, shop(11));
+  }
+
+  @Test
+  void aDeployARollbackAndAMemberWithoutTheCheckAreHealthy() throws IOException {
+    begin();
+    for (Build build : List.of(second, first, second)) {
+      for (long id = 1; id <= 3; id++) {
+        cluster.start(id, machine(build));
+        cluster.write(id, "b");
+        assertThat(cluster.problems()).isEmpty();
+      }
+    }
+    cluster.start(1, machine(edited("runPreviousRelease();", "")));
+    cluster.write(1, "c");
+    assertThat(cluster.problems()).isEmpty();
+  }
+
+  @Test
+  void statusDoesNotAdviseToPromoteALearnerWithAnotherBuild() throws IOException {
+    begin();
+    accept(shop(11));
+    cluster.join(machine(shop(11)));
+    cluster.await(cluster.leader().changeMembership(MembershipChange.none().remove(3)));
+    cluster.tick(40);
+    cluster.stop(3);
+    assertThat(cluster.problems())
+        .flatMap(Problem::steps)
+        .map(Step::action)
+        .contains(Action.DEPLOY_BUILD)
+        .doesNotContain(Action.PROMOTE);
+    accept(first);
+    cluster.start(4, machine(first));
+    assertThat(cluster.problems())
+        .flatMap(Problem::steps)
+        .map(Step::action)
+        .containsExactly(Action.PROMOTE);
+  }
+
+  /** Their status would never advise to promote the learner. */
+  @Test
+  void olderReleasesReadNoFindingAboutTheBuild() throws IOException {
+    begin();
+    deploy(second);
+    cluster.join(machine(second));
+    assertThat(cluster.notices()).singleElement().asString().contains("raise-version 2");
+    byte[] report = HostReport.of(cluster.node(4)).encode();
+    try (var in = new DataInputStream(new InflaterInputStream(new ByteArrayInputStream(report)))) {
+      assertThat(in.readLong()).isEqualTo(4);
+      assertThat(in.readInt()).as("replicas").isOne();
+      assertThat(new String(Codec.BYTES.read(in), ISO_8859_1))
+          .doesNotContain("release", "raise-pending");
+      assertThat(new String(in.readAllBytes(), ISO_8859_1)).contains(hash(first), "raise-pending");
+    }
+  }
+
+  @Test
+  void anAcceptedBuildIsNotBlamedForAnotherFailure() throws IOException {
+    begin();
+    Build hotfix = shop(11).plus(builds.kept(1, first));
+    deploy(hotfix);
+    cluster.raise(2);
+    accept(second);
+    assertThatThrownBy(() -> cluster.start(3, machine(second)))
+        .hasMessageContaining("give the migration a version above 2")
+        .hasMessageNotContaining("keep-release");
   }
 
   @Test
@@ -203,7 +308,7 @@ class WrongBuildTest extends Shops {
         .hasMessageContaining("--node.accept-release=" + hash(rebuilt));
     accept(rebuilt);
     cluster.start(3, machine(next));
-    assertThat(cluster.notices()).singleElement().asString().contains("different builds");
+    assertOddBuild(3, first);
     assertThat(cluster.write(3, "b")).isEqualTo(1);
 
     deploy(next);

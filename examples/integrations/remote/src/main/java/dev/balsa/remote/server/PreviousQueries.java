@@ -70,6 +70,13 @@ public final class PreviousQueries<M, Q, A> implements QueryHandler<M, Q, A> {
     return handler instanceof PreviousQueries ? handler : new PreviousQueries<>(protocol, handler);
   }
 
+  /** Also wraps a report that is added after {@code withPreviousRelease}. */
+  public static <M, Q, A> QueryHandler<M, Q, A> aroundAgain(QueryHandler<M, Q, A> handler) {
+    return innermost(handler) instanceof PreviousQueries<M, Q, A> wrapped
+        ? around(handler, wrapped.protocol)
+        : handler;
+  }
+
   private static <M, Q, A> QueryHandler<M, Q, A> innermost(QueryHandler<M, Q, A> handler) {
     return handler instanceof ReportHandler<M, Q, A> marked ? innermost(marked.others()) : handler;
   }

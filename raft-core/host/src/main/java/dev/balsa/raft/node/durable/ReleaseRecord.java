@@ -36,6 +36,9 @@ final class ReleaseRecord {
   private static final Pattern LINE =
       Pattern.compile("(.+) version (\\d{1,9}) method " + METHOD + " hash (\\p{XDigit}{16})");
 
+  /** A member's own file says nothing of the others: this one may have run the wrong build. */
+  private static final String OWN_DATA = "this member has run";
+
   private final HostContext context;
   private final long group;
   private final Path file;
@@ -72,7 +75,7 @@ final class ReleaseRecord {
   void requireFitsDatabase(long index) throws IOException {
     Matcher stored = read(file, index);
     if (stored != null && control != null && versionOf(stored) == control.version()) {
-      requireFit(control, stored);
+      requireFit(control, stored, OWN_DATA);
     }
   }
 
@@ -80,7 +83,7 @@ final class ReleaseRecord {
   void requireFitsCheckpoint(Path checkpoint, long index) throws IOException {
     Matcher stored = read(checkpoint.resolve(FILE), index);
     if (stored != null && control != null) {
-      requireFit(control, stored);
+      requireFit(control, stored, "the group runs");
     }
   }
 
@@ -103,23 +106,28 @@ final class ReleaseRecord {
             Founding.generationOf(index));
   }
 
-  private void requireFit(MachineControl build, Matcher stored) throws IOException {
-    String finding = misfit(build, stored);
+  private void requireFit(MachineControl build, Matcher stored, String who) throws IOException {
+    String finding = misfit(build, stored, who);
     if (finding == null) {
       return;
     }
-    // Without code for the version, the setting names the build's own release.
-    int used = versionOf(stored);
-    String named =
-        build.releaseHash(used < build.oldestRunnableVersion() ? build.supportedVersion() : used);
-    if (used > build.supportedVersion() || Objects.equals(named, "")) {
+    String named = acceptableHash(build, stored);
+    if (named.isEmpty()) {
       throw refusal(stored, finding, "", null);
     } else if (!context.options.acceptRelease().equals(named)) {
       String override =
-          " Only if the group has halted or the deployed jar is lost, start this build with --node.accept-release=";
-      throw refusal(stored, finding, override + named + ".", null);
+          " Only if the others already run this build, the group has halted or the deployed jar is lost, start this build once with --node.accept-release=%s. Then run 'balsa-admin check'.";
+      throw refusal(stored, finding, override.formatted(named), null);
     }
     LOG.warn("group {}: {}; node.accept-release lets it start", group, finding);
+  }
+
+  /** The value of node.accept-release that lets this build start; empty if none does. */
+  private static String acceptableHash(MachineControl build, Matcher stored) {
+    // Without code for the version, the setting names the build's own release.
+    int used = versionOf(stored);
+    int named = used < build.oldestRunnableVersion() ? build.supportedVersion() : used;
+    return used > build.supportedVersion() ? "" : Objects.toString(build.releaseHash(named), "");
   }
 
   /**
@@ -128,21 +136,26 @@ final class ReleaseRecord {
    */
   void maybeBlameBuild(Exception failure, long lastIndex) throws IOException {
     Matcher stored = read(file, lastIndex);
-    String finding = stored == null || control == null ? null : misfit(control, stored);
-    if (stored != null && finding != null) {
+    if (stored == null || control == null) {
+      return;
+    }
+    String finding = misfit(control, stored, OWN_DATA);
+    String accepted = context.options.acceptRelease();
+    if (finding != null
+        && (accepted.isEmpty() || !accepted.equals(acceptableHash(control, stored)))) {
       throw refusal(
           stored, finding, " This build also fails with: " + failure.getMessage() + ".", failure);
     }
   }
 
   /** Null if the build has the stored release, or cannot be hashed. */
-  private static @Nullable String misfit(MachineControl build, Matcher stored) {
+  private static @Nullable String misfit(MachineControl build, Matcher stored, String who) {
     int used = versionOf(stored);
     String own = used > build.supportedVersion() ? null : build.releaseHash(used);
     return stored.group(3).equals(own) || Objects.equals(own, "")
         ? null
-        : "the group runs the release %s at application version %s, but this build has %s for that version"
-            .formatted(stored.group(3), used, own == null ? "no code" : "the release " + own);
+        : "%s the release %s at application version %s, but this build has %s for that version"
+            .formatted(who, stored.group(3), used, own == null ? "no code" : "the release " + own);
   }
 
   private IOException refusal(

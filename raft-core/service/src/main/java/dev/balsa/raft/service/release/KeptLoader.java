@@ -44,7 +44,7 @@ public final class KeptLoader extends ClassLoader {
 
   private @Nullable Path scannedJar;
 
-  KeptLoader(ReleaseFile file, ClassLoader parent) throws IOException {
+  KeptLoader(ReleaseFile file, URL location, ClassLoader parent) throws IOException {
     super("previous-release", parent);
     firstVersion = file.firstVersion;
     version = file.version;
@@ -57,7 +57,8 @@ public final class KeptLoader extends ClassLoader {
         content.put(each.getKey(), each.getValue());
       }
     }
-    addNewRootOf(ReleaseFile.NAME); // Gradle keeps resources in a folder of their own
+    newRoots.add(
+        rootOf(location, ReleaseFile.NAME)); // Gradle keeps resources in a folder of their own
     content.files.keySet().stream()
         .filter(path -> path.endsWith(".class") && !path.endsWith("module-info.class"))
         .forEach(this::addNewRootOf);
@@ -66,10 +67,15 @@ public final class KeptLoader extends ClassLoader {
   private void addNewRootOf(String path) {
     URL url = getParent().getResource(path);
     if (url != null) {
-      // By segments, because a URL encodes some characters.
-      long segments = 1 + path.chars().filter(each -> each == '/').count();
-      newRoots.add(url.toString().replaceFirst("(/[^/]+){" + segments + "}$", "/"));
+      newRoots.add(rootOf(url, path));
     }
+  }
+
+  /** The URL of the jar or folder that has this resource. */
+  static String rootOf(@Nullable URL url, String path) {
+    // By segments, because a URL encodes some characters.
+    long segments = 1 + path.chars().filter(each -> each == '/').count();
+    return String.valueOf(url).replaceFirst("(/[^/]+){" + segments + "}$", "/");
   }
 
   /** The release's own files in a folder and its subfolders, by path. Do not change the arrays. */
@@ -101,10 +107,18 @@ public final class KeptLoader extends ClassLoader {
       }
     }
     // A library may have generated this class for the new release, such as Item$HibernateProxy.
-    if (has(name.replaceFirst("\\$.*", ""))) {
+    if (has(name.replaceFirst("\\$.*", "")) || isNewClass(KeptRelease.pathOf(name))) {
       throw new ClassNotFoundException(name);
     }
     return getParent().loadClass(name);
+  }
+
+  /** Members that still run the old jar would not find such a class by its name. */
+  private boolean isNewClass(String path) {
+    // By the package too, because a shaded jar also holds libraries.
+    return !ReleaseContent.isLibrary(path)
+        && !content.below(DeployedJar.domainOf(path)).isEmpty()
+        && newRoots.contains(rootOf(getParent().getResource(path), path));
   }
 
   @Override

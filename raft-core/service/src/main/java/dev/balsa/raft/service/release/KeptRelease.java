@@ -7,13 +7,16 @@ import java.io.UncheckedIOException;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Modifier;
 import java.net.JarURLConnection;
 import java.net.URISyntaxException;
 import java.net.URL;
+import java.net.URLConnection;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.CodeSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -39,10 +42,8 @@ public final class KeptRelease {
       new ClassValue<>() {
         @Override
         protected Optional<KeptLoader> computeValue(Class<?> machine) {
-          try (InputStream in = machine.getClassLoader().getResourceAsStream(ReleaseFile.NAME)) {
-            return in == null
-                ? Optional.empty()
-                : Optional.of(new KeptLoader(ReleaseFile.read(in), machine.getClassLoader()));
+          try {
+            return findPrevious(machine);
           } catch (IOException e) {
             throw new UncheckedIOException(e.getMessage(), e);
           }
@@ -95,6 +96,27 @@ public final class KeptRelease {
       requireKeepable();
       previous = LOADERS.get(machine).orElse(null);
     }
+  }
+
+  /** The class path may also have the file of another service, whose API this one uses. */
+  private static Optional<KeptLoader> findPrevious(Class<?> machine) throws IOException {
+    ClassLoader loader = machine.getClassLoader();
+    String path = pathOf(machine.getName());
+    String ownRoot = KeptLoader.rootOf(loader.getResource(path), path);
+    for (URL url : Collections.list(loader.getResources(ReleaseFile.NAME))) {
+      URLConnection connection = url.openConnection();
+      connection.setUseCaches(false); // a cached jar would stay open
+      try (InputStream in = connection.getInputStream()) {
+        ReleaseFile file = ReleaseFile.read(in);
+        if (KeptLoader.rootOf(url, ReleaseFile.NAME).equals(ownRoot)
+            || Stream.<Class<?>>iterate(machine, Objects::nonNull, Class::getSuperclass)
+                .filter(type -> !Modifier.isAbstract(type.getModifiers()))
+                .anyMatch(type -> file.content.files.containsKey(pathOf(type.getName())))) {
+          return Optional.of(new KeptLoader(file, url, loader));
+        }
+      }
+    }
+    return Optional.empty();
   }
 
   /** The lowest version at which the machine's own code runs. */
@@ -164,7 +186,7 @@ public final class KeptRelease {
   /** Each release has its own copy of the team's classes, so no object of one can be passed. */
   private void requireKeepable() {
     String remedy =
-        ", which is the team's own class, so the next release could not create this one. Create that object in the constructor, or pass a type of the JDK or of a library";
+        ", which is the team's own class, so the next release could not create this one. Create that object in the constructor, or pass a type of the JDK or of a library. A library that is shaded into the machine's jar counts as the team's own";
     for (Object argument : arguments) {
       Class<?> type = argument.getClass();
       if (!type.isSynthetic() && isOwn(type) && isBesideMachine(type)) {

@@ -21,6 +21,7 @@ import java.util.zip.ZipFile;
 import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The files of a release, and their hash. Both the keep and the start read a jar through this
@@ -59,7 +60,8 @@ final class ReleaseContent {
       Pattern.compile(
           String.join(
               "|",
-              "META-INF/.*|module-info\\.class|" + Pattern.quote(ReleaseFile.NAME),
+              "META-INF/(?!services/[^/]+$|[^/]+\\.xml$).*",
+              "module-info\\.class|" + Pattern.quote(ReleaseFile.NAME),
               "(git|build|build-info|version)\\.(properties|json|txt)|banner\\.txt",
               "(config/)?application(-[^/]+)?\\.(properties|yml|yaml)",
               "(simplelogger|logback|log4j2)[^/]*\\.(properties|xml)"));
@@ -82,10 +84,10 @@ final class ReleaseContent {
     for (ZipEntry entry : Collections.list(jar.entries())) {
       boolean isInFolder = entry.getName().startsWith(folder);
       String path = entry.getName().substring(isInFolder ? folder.length() : 0);
-      // Spring Boot leaves META-INF outside its folder.
+      // Spring Boot leaves META-INF outside its folder, where the start cannot hash it.
       if ((isInFolder || path.startsWith("META-INF/")) && !(isShaded && isLibrary(path))) {
         try (InputStream in = jar.getInputStream(entry)) {
-          content.add(path, in);
+          content.add(isInFolder ? path : ReleaseFile.MODULES + path, in);
         }
       }
     }
@@ -105,7 +107,7 @@ final class ReleaseContent {
 
   private void add(String path, InputStream in) throws IOException {
     // A manifest would describe the deployed jar, and name its libraries.
-    if (!path.isEmpty() && !path.endsWith("/") && !path.equals("META-INF/MANIFEST.MF")) {
+    if (!path.isEmpty() && !path.endsWith("/") && !path.endsWith("META-INF/MANIFEST.MF")) {
       put(path, in.readNBytes(MAX_BYTES - bytes + 1));
     }
   }
@@ -134,8 +136,8 @@ final class ReleaseContent {
     var digest = Sha256.newDigest();
     files.forEach(
         (path, file) -> {
-          if (!UNHASHED.matcher(path).matches()) {
-            byte[] hashed = path.endsWith(".properties") ? withoutComments(file) : file;
+          byte[] hashed = hashedPart(path, file);
+          if (hashed != null) {
             digest.update((path + "\0" + hashed.length + "\0").getBytes(UTF_8));
             digest.update(hashed);
           }
@@ -143,9 +145,22 @@ final class ReleaseContent {
     return HexFormat.of().formatHex(digest.digest(), 0, HASH_BYTES);
   }
 
-  /** {@code Properties.store} writes the time into a comment. */
-  private static byte[] withoutComments(byte[] properties) {
-    return COMMENT.matcher(new String(properties, ISO_8859_1)).replaceAll("").getBytes(ISO_8859_1);
+  /** Null if the file does not count. */
+  private static byte @Nullable [] hashedPart(String path, byte[] file) {
+    if (UNHASHED.matcher(path).matches()) {
+      return null;
+    } else if (!path.endsWith(".properties") && !path.startsWith("META-INF/services/")) {
+      return file;
+    }
+    // Properties.store writes the time into a comment.
+    String text = COMMENT.matcher(new String(file, ISO_8859_1)).replaceAll("");
+    if (path.endsWith(".properties")) {
+      return text.getBytes(ISO_8859_1);
+    }
+    // A shaded jar also lists the service providers of Balsa's dependencies.
+    List<String> own =
+        text.lines().filter(line -> !line.isBlank() && !isLibrary(line.replace('.', '/'))).toList();
+    return own.isEmpty() ? null : String.join("\n", own).getBytes(ISO_8859_1);
   }
 
   /** The same files give the same bytes. Each folder has an entry, which scanners need. */

@@ -3,7 +3,6 @@ package dev.balsa.raft.service.release;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -90,9 +89,8 @@ public final class ReleaseFile {
           "the version must be from 1 to 999999999, but is %s; 'balsa-admin groups' shows it"
               .formatted(version));
     }
-    DeployedJar deployed = DeployedJar.read(jar);
-    byte[] carried = deployed.carried;
-    ReleaseFile previous = carried == null ? null : read(new ByteArrayInputStream(carried));
+    DeployedJar deployed = new DeployedJar(jar);
+    ReleaseFile previous = deployed.carried;
     if (previous != null && version < previous.version) {
       throw new IllegalArgumentException(
           "%s carries the release of version %s, and so has no code for version %s; pass the jar that is deployed, and the version that 'balsa-admin groups' shows"
@@ -102,6 +100,7 @@ public final class ReleaseFile {
       previous.writeTo(target);
       return new Kept(previous.content.hash(), true, List.of());
     }
+    deployed.requireModules();
     new ReleaseFile(deployed.content, previous == null ? 1 : previous.version + 1, version)
         .writeTo(target);
     return new Kept(deployed.content.hash(), false, List.copyOf(deployed.modules));

@@ -39,8 +39,8 @@ public record ReleaseTraits(
 
   private @Nullable String misfit(ReleaseTraits copy, int previous) {
     if (copy.supportedVersion != previous && copy.isKept) {
-      return "it was kept as version %s, but is version %s. Run 'balsa-admin keep-release VERSION DEPLOYED_JAR' with the version that 'balsa-admin groups' shows"
-          .formatted(previous, copy.supportedVersion);
+      return "it was kept as version %s, but is version %s. Run 'balsa-admin keep-release VERSION DEPLOYED_JAR' with the version that 'balsa-admin groups' shows. If it shows %s, first raise the deployed release"
+          .formatted(previous, copy.supportedVersion, previous);
     } else if (copy.supportedVersion != previous) {
       return "the copy supports version %s, not %s. Pass runUntil the version after the copy's, and let the copy load its own SQL files"
           .formatted(copy.supportedVersion, previous);

@@ -17,6 +17,9 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.jar.JarFile;
+import java.util.zip.Deflater;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipOutputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -82,7 +85,8 @@ class ReleaseFileTest {
   @Test
   void theHashOfGivenFilesNeverChanges() throws IOException {
     Build fixed = Build.EMPTY.with("com/example/A.class", "runPreviousRelease").with("a.txt", "a");
-    assertThat(keep(1, fixed).hash()).isEqualTo("53332a52d9e47af8");
+    assertThat(ReleaseContent.of(new ByteArrayInputStream(fixed.zip())).hash())
+        .isEqualTo("53332a52d9e47af8");
   }
 
   @Test
@@ -120,6 +124,9 @@ class ReleaseFileTest {
                 hash(first),
                 hash(first.plus(shop(3))),
                 hash(first.with("db/V1.sql", "two")),
+                hash(first.with("META-INF/orm.xml", "mapping")),
+                hash(first.with("META-INF/services/com.example.Rule", "com.example.A")),
+                hash(first.with("META-INF/services/com.example.Rule", "com.example.B")),
                 hash(first.with("org/other/Controller.class", "code"))))
         .doesNotHaveDuplicates();
   }
@@ -138,11 +145,13 @@ class ReleaseFileTest {
         first
             .with(ReleaseContent.BALSA, "runPreviousRelease")
             .with("io/netty/Channel.class", "code")
+            .with("META-INF/services/java.sql.Driver", "# merged\norg.sqlite.JDBC\n")
             .with("org/sqlite/native/libsqlitejdbc.so", "code")
             .with("google/protobuf/any.proto", "text");
     assertThat(hash(shaded)).isEqualTo(hash(first));
     assertThat(read(builds.kept(1, shaded)).content.files.keySet())
-        .isEqualTo(first.files().keySet());
+        .containsExactly(
+            "META-INF/services/java.sql.Driver", "com/example/Shop.class", "db/V1.sql");
   }
 
   @Test
@@ -189,6 +198,81 @@ class ReleaseFileTest {
     version.setAccessible(true);
     assertThat(version.getInt(null)).isEqualTo(1);
     assertThat(old.getResource("added.txt")).isNull();
+  }
+
+  /** The start sees only BOOT-INF/classes. */
+  @Test
+  void whatSpringBootLeavesOutsideItsFolderIsKeptButNotHashed() throws IOException {
+    Build boot = first.movedTo("BOOT-INF/classes/").with("META-INF/orm.xml", "mapping");
+    assertThat(keep(1, boot).hash()).isEqualTo(hash(first));
+    ClassLoader old = previousOf(shop(2).plus(builds.kept(1, boot))).getClassLoader();
+    assertThat(text(old.getResource("META-INF/orm.xml"))).isEqualTo("mapping");
+  }
+
+  @Test
+  void theKeptReleaseOfAnotherServiceIsIgnored() throws IOException {
+    Build billing = builds.compile(MACHINE.formatted(1).replace("Shop", "Billing"));
+    Build other = billing.plus(builds.kept(1, billing));
+    Class<?> shop = builds.type(builds.classPath(builds.jar(other), builds.jar(first)), "Shop");
+    assertThat(new KeptRelease(shop).newMachine()).isNull();
+
+    Path second = builds.jar(shop(2).plus(builds.kept(1, first)));
+    Class<?> next = builds.type(builds.classPath(builds.jar(other), second), "Shop");
+    assertThat(KeptRelease.hashOf(new KeptRelease(next).newMachine().getClass()))
+        .isEqualTo(hash(first));
+
+    Build boot = first.movedTo("BOOT-INF/classes/").with("BOOT-INF/lib/billing.jar", other.zip());
+    assertThat(keep(1, boot))
+        .isEqualTo(new ReleaseFile.Kept(hash(first), false, List.of("BOOT-INF/lib/billing.jar")));
+  }
+
+  @Test
+  void theReleaseIsTheJarOfTheConcreteMachine() throws IOException {
+    Build all =
+        builds.compile(
+            "public abstract class Base { void runPreviousRelease() {} }",
+            "public class Shop extends Base { long fee = 1L << 40; }",
+            "public class Web { void runUntilDone() {} }");
+    Build shop = all.only("com/example/Shop");
+    Build boot =
+        all.only("com/example/Web")
+            .movedTo("BOOT-INF/classes/")
+            .with("BOOT-INF/lib/base.jar", all.only("com/example/Base").zip())
+            .with("BOOT-INF/lib/shop.jar", shop.zip());
+    assertThat(keep(1, boot).hash())
+        .isEqualTo(ReleaseContent.of(new ByteArrayInputStream(shop.zip())).hash());
+  }
+
+  @Test
+  void aKeepWithoutAModuleThatTheCodeNeedsIsRefused() throws IOException {
+    Build all = builds.compile(MACHINE.formatted("new Api().hashCode()"), API.formatted(1));
+    Build shop =
+        all.only("com/example/Shop").with(JarFile.MANIFEST_NAME, "Class-Path: api.jar other.jar\n");
+    assertThatThrownBy(() -> keep(1, shop))
+        .hasMessageContainingAll("needs com/example/Api.class", "such as api.jar");
+    Files.write(directory.resolve("api.jar"), all.only("com/example/Api").zip());
+    assertThat(keep(1, shop).modules()).containsExactly("api.jar");
+  }
+
+  @Test
+  void aLibraryMayBeLargerThanARelease() throws IOException {
+    try (var out = new ZipOutputStream(Files.newOutputStream(directory.resolve("large.jar")))) {
+      out.setLevel(Deflater.BEST_SPEED);
+      out.putNextEntry(new ZipEntry("native.so"));
+      byte[] mebibyte = new byte[1 << 20];
+      for (int size = 0; size <= ReleaseContent.MAX_BYTES; size += mebibyte.length) {
+        out.write(mebibyte);
+      }
+    }
+    assertThat(keep(1, first.with(JarFile.MANIFEST_NAME, "Class-Path: large.jar\n")).hash())
+        .isEqualTo(hash(first));
+  }
+
+  @Test
+  void theOldCodeFindsNoNewClassByItsName() {
+    Build second = shop(2).plus(builds.compile(API.formatted(2))).plus(builds.kept(1, first));
+    assertThatThrownBy(() -> previousOf(second).getClassLoader().loadClass("com.example.Api"))
+        .isInstanceOf(ClassNotFoundException.class);
   }
 
   @Test
