@@ -452,7 +452,6 @@ public final class SimulatedDisk {
     if (isReordered && owner.repairs() && !isDoubtful() && !needsHigherLevel(mode)) {
       // No ailment excuses anything here: the member has to start, and to keep its log.
       data.onReordered();
-      volume.wasReordered = true;
     } else if (isReordered && !mayAil(Ailment.TORN)) {
       marks.on(Situation.REORDERING_WITHHELD);
       mode = CrashMode.KEEP_PREFIX;
@@ -466,6 +465,7 @@ public final class SimulatedDisk {
     marks.onCrash(mode);
     trace.note("crash", member, mode.ordinal(), mode.toString());
     if (isReordered && owner.repairs()) {
+      volume.wasReordered |= reorders(mode);
       reorder(files, mode, chance);
     } else {
       files.crash(mode, chance);

@@ -124,8 +124,9 @@ public record TornWrites(Cluster<?> cluster) {
     Membership members = candidate.membership();
     Map<Long, NodeView> supporters = new TreeMap<>(voting);
     supporters.values().removeIf(peer -> !candidate.lastId().isAtLeast(peer.lastId()));
+    // An emptied founder goes by the first configuration, but abstains.
     return candidate.firstTorn() == null
-        && !members.members().isEmpty()
+        && candidate.lastIndex() > 0
         && Quorums.isQuorum(members, id -> isAmong(group, members.member(id), supporters));
   }
 
