@@ -509,8 +509,7 @@ public final class Faults {
   /** Torn power cuts about once a second, while the membership changes. Repair is on. */
   static Faults tornChurn() {
     Faults cuts = tornPowerCuts();
-    Faults changes =
-        all(FaultKind.GROWTH, FaultKind.PROMOTION, FaultKind.DEMOTION);
+    Faults changes = all(FaultKind.GROWTH, FaultKind.PROMOTION, FaultKind.DEMOTION);
     Faults joint = everySecond(FaultKind.RESHUFFLE);
     return new Faults(
             cuts.enabled.or(changes.enabled).or(joint.enabled),

@@ -39,7 +39,9 @@ record TornWriteFaults(Cluster<?> world, SeededRandom chance) {
   private void cutInNextJointChange(long deadline) {
     if (world.members().stream()
         .flatMap(member -> member.nodes().stream())
-        .anyMatch(node -> node.status().role() == RoleType.LEADER && node.status().membership().isJoint())) {
+        .anyMatch(
+            node ->
+                node.status().role() == RoleType.LEADER && node.status().membership().isJoint())) {
       cutInNextSync();
     } else if (world.scheduler().now() < deadline) {
       world.scheduleIfOpen(world.options().tick().toNanos(), () -> cutInNextJointChange(deadline));

@@ -194,10 +194,10 @@ public final class Ending<R> {
   private boolean mayAwaitLearner(Predicate<SimulatedMember<R>> isHealed) {
     return world.members().stream().anyMatch(member -> member.disk().volume().wasReordered())
         && world.members().stream()
-        .filter(SimulatedMember::isUp)
-        .flatMapToLong(member -> Arrays.stream(member.view().membership().learners().toArray()))
-        .mapToObj(world::member)
-        .anyMatch(learner -> !isHealed.test(learner) || !world.isSound(learner.id()));
+            .filter(SimulatedMember::isUp)
+            .flatMapToLong(member -> Arrays.stream(member.view().membership().learners().toArray()))
+            .mapToObj(world::member)
+            .anyMatch(learner -> !isHealed.test(learner) || !world.isSound(learner.id()));
   }
 
   /** Lets time pass until this holds; false if it does not in time, or something else is wrong. */
