@@ -158,6 +158,7 @@ class TornWriteTest {
   void opensWithAnySubsetOfTheSectorsAndAnotherCutAtAnyStep(Kind kind) throws IOException {
     LastWrite write = lastWrite(kind, SHARED, ALONE);
     Random random = new Random(3);
+    List<CrashMode> modes = List.of(CrashMode.values());
     for (int subset = 0; subset < 1 << write.sectors(); subset++) {
       int stored = subset;
       boolean hasTrailer = subset >> (write.sectors() - 1) == 1;
@@ -181,7 +182,7 @@ class TornWriteTest {
           assertThat(left[0]).isZero();
         }
         again.observe(null);
-        again.crash(CrashMode.values()[random.nextInt(CrashMode.values().length)], random);
+        again.crash(modes.get(random.nextInt(modes.size())), random);
         for (int start = 0; start < 2; start++) {
           log = restart(again);
           log.scrub(Long.MAX_VALUE);
