@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param outrunMembers those that answer this leader, but cannot catch up
  * @param replacement when this leader will replace its silent voters, or why it cannot; or empty
  * @param disk measures its host's disk, and may block
+ * @param followerFaults by id, the members for which this leader lacks evidence of replication
+ * @param isLoopIdle whether its event loop has begun no iteration for five election timeouts
  */
 @NullMarked
 public record ReplicaNotes(
@@ -30,7 +32,34 @@ public record ReplicaNotes(
     Map<String, String> warnings,
     List<Long> outrunMembers,
     String replacement,
-    Supplier<DiskUse> disk) {
+    Supplier<DiskUse> disk,
+    Map<Long, FollowerFault> followerFaults,
+    boolean isLoopIdle) {
+
+  /** The form of earlier releases, without the followers and the loop. */
+  public ReplicaNotes(
+      boolean hasGivenUpRestore,
+      long timeLeadSeconds,
+      @Nullable UnencodableState unencodable,
+      @Nullable StorageFault fault,
+      boolean hasForeignReader,
+      Map<String, String> warnings,
+      List<Long> outrunMembers,
+      String replacement,
+      Supplier<DiskUse> disk) {
+    this(
+        hasGivenUpRestore,
+        timeLeadSeconds,
+        unencodable,
+        fault,
+        hasForeignReader,
+        warnings,
+        outrunMembers,
+        replacement,
+        disk,
+        Map.of(),
+        false);
+  }
 
   /** The form of earlier releases, without warnings or a replacement. */
   public ReplicaNotes(

@@ -19,7 +19,7 @@ import java.util.function.LongConsumer;
 public final class TestMember implements NodeListener {
   public final long id;
   public MemoryLogEngine disk;
-  MemoryTransport transport;
+  public MemoryTransport transport;
   public RaftHost host;
   final TreeMap<Long, RaftNode<Integer>> nodes = new TreeMap<>();
   final TreeMap<Long, Tally> machines = new TreeMap<>();
@@ -41,7 +41,7 @@ public final class TestMember implements NodeListener {
   public Members contacts;
 
   /** Agents of these names are not turned. */
-  final List<String> held = new ArrayList<>();
+  public final List<String> held = new ArrayList<>();
 
   TestMember(long id, MemoryLogEngine disk) {
     this.id = id;

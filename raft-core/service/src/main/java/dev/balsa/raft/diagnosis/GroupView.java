@@ -280,6 +280,7 @@ final class GroupView {
         each ->
             !each.isOff()
                 && members().contains(each.host())
+                && !new FollowerRules(this).isBlocked(each)
                 && (hasLeader()
                     ? each.has(NO_LEADER)
                         && (voters.contains(each.host()) || shard == null)

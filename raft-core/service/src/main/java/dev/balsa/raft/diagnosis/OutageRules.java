@@ -3,6 +3,7 @@ package dev.balsa.raft.diagnosis;
 
 import static dev.balsa.raft.diagnosis.ProblemKind.DISK_FAILING;
 import static dev.balsa.raft.diagnosis.ProblemKind.DISK_FULL;
+import static dev.balsa.raft.diagnosis.ProblemKind.NOT_REPLICATING;
 import static dev.balsa.raft.diagnosis.ProblemKind.NO_LEADER;
 import static dev.balsa.raft.diagnosis.ProblemKind.NO_QUORUM;
 import static dev.balsa.raft.diagnosis.ProblemKind.REPLICA_FAILED;
@@ -16,7 +17,8 @@ import org.jspecify.annotations.NullMarked;
 /** Finds a group that cannot commit, although enough of its voters run and have their data. */
 @NullMarked
 record OutageRules(ServiceRules service, GroupView group) {
-  private static final Set<ProblemKind> CAUSES = Set.of(DISK_FULL, DISK_FAILING, REPLICA_FAILED);
+  private static final Set<ProblemKind> CAUSES =
+      Set.of(DISK_FULL, DISK_FAILING, REPLICA_FAILED, NOT_REPLICATING);
 
   /**
    * Faults that are warnings on one replica are critical when they take the quorum.
@@ -71,8 +73,15 @@ record OutageRules(ServiceRules service, GroupView group) {
   /** How many more voters can fail before the group stops; 0 also if it has stopped. */
   int toleratedFailures() {
     StorageRules storage = new StorageRules(service, group);
+    FollowerRules followers = new FollowerRules(group);
     return Math.max(
-        0, group.spareVoters(host -> group.mayVote(host) && !isOut(host) && storage.isSound(host)));
+        0,
+        group.spareVoters(
+            host ->
+                group.mayVote(host)
+                    && !isOut(host)
+                    && storage.isSound(host)
+                    && followers.isReplicating(host)));
   }
 
   private boolean isOut(long host) {
@@ -92,6 +101,7 @@ record OutageRules(ServiceRules service, GroupView group) {
         || replica.has(REPLICA_FAILED)
         || replica.has(DISK_FULL)
         || new StorageRules(service, group).lacksLog(replica)
+        || new FollowerRules(group).stopped().contains(host)
         || details.isDiskStalled();
   }
 }

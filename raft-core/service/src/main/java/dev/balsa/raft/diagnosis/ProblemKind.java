@@ -55,6 +55,8 @@ public enum ProblemKind {
   REPLICA_FAILED("%2$s: a replica does not run on %1$s", "These replicas neither serve nor vote."),
   /** A host runs, but its peers or the caller cannot reach it. */
   HOST_UNREACHABLE("connections fail to or from %1$s", "Groups may lack a quorum."),
+  /** A member runs, but its event loop is blocked, or the leader's entries do not reach it. */
+  NOT_REPLICATING("%2$s: replication has stopped on %1$s", "Another failure may cost a quorum."),
   /** A move waits for a host that is down, or a drain has no target. */
   MOVE_STUCK("%2$s: a move waits for %1$s", "The shard cannot be moved or resized."),
   /** A host does not answer, and its groups have a quorum without it. */

@@ -160,6 +160,7 @@ record ReplicaReport(
       found.add(ProblemKind.DISK_FAILING, node.isReopening(), "the database is reopening");
       found.add(ProblemKind.DISK_FAILING, status.diskStalled(), "log writes do not complete");
       found.byName.putAll(StorageRules.findingsOf(HealthAccess.notesOf(node)));
+      found.byName.putAll(FollowerRules.findingsOf(HealthAccess.notesOf(node)));
       found.byName.putAll(ProgressRules.findingsOf(node));
       found.byName.putAll(ReplicaNotices.findingsOf(node));
       found.byName.putAll(BuildRules.findingsOf(node));

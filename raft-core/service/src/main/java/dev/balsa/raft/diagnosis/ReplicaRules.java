@@ -37,6 +37,7 @@ record ReplicaRules(ServiceRules service, GroupView group) {
     }
     findUnencodableState();
     new ProgressRules(service, group).findStalls();
+    new FollowerRules(group).findFaults();
   }
 
   private void findUnencodableState() {

@@ -33,13 +33,16 @@ public record Step(Action action, List<Long> groups, List<Long> hosts, long numb
     CHOOSE_HISTORY("copy the data directories of %s, and decide whose writes to keep"),
     RESTART_HOSTS("correct the cause in the log of %s, and restart one host at a time"),
     CONNECT_HOSTS("check the network, addresses and certificates of %s"),
+    CHECK_PATH(
+        "check that large packets reach %s from the other hosts (MTU, tunnels, firewalls), and then the disk there"),
+    UNBLOCK_LOOP("take a thread dump of %s, and restart it if an event loop is blocked"),
     MOUNT_DATA("restart %s on the latest data directories; check that the volumes are mounted"),
     EMPTY_HOSTS("stop %s, move the data directories away, and start empty with join"),
     START_EMPTY("if only the disks are lost, start %s empty with join, and skip the rest"),
     ADD_NEW_HOSTS(
-        "unless you have replaced %s, first start new hosts with join, and run 'balsa-admin add ID PEER_ADDRESS --client-address REMOTE_ADDRESS --promote' for each"),
+        "unless you have replaced %s, first start new hosts with join, in the same zones if any, and run 'balsa-admin add ID PEER_ADDRESS --client-address REMOTE_ADDRESS --promote' for each"),
     ADD_SHARD_HOSTS(
-        "unless you have replaced %s, first start new hosts with join, run 'balsa-admin add ID PEER_ADDRESS' for each, and look again; without them, the next steps leave fewer replicas"),
+        "unless you have replaced %s, first start new hosts with join, in the same zones if any, run 'balsa-admin add ID PEER_ADDRESS' for each, and look again; without them, the next steps leave fewer replicas or give up zone safety"),
     REINSTATE_LOGS(
         "stop all hosts, run 'wal reinstate DIR' on %s, start the others only empty, and restart the clients"),
     SEND_LESS("send less, or make the commands and queries cheaper; a restart does not help"),

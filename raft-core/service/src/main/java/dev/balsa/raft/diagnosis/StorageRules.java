@@ -100,6 +100,7 @@ record StorageRules(ServiceRules service, GroupView group) {
         group.hosts(
             each ->
                 isOutrun(each)
+                    && new FollowerRules(group).isReplicating(each.host())
                     && Stream.of(DISK_FULL, DISK_FAILING, ProblemKind.APPLY_STALLED)
                         .noneMatch(each::has)
                     && each.haltedAt() == 0);

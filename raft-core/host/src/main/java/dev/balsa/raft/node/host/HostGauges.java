@@ -60,7 +60,9 @@ final class HostGauges {
             groups.all().stream().filter(group -> group.health().stateFence().isCorrupt()).count());
     meters.groupsFailingSnapshots.readFrom(
         running(groups, group -> group.status().snapshotFailures() > 0));
-    meters.groupsMissingMembers.readFrom(running(groups, group -> missesMember(group.status())));
+    meters.groupsMissingMembers.readFrom(
+        running(
+            groups, group -> missesMember(group.status()) || group.features().hasSilentMember()));
     meters.groupsStorageFull.readFrom(
         running(
             groups, group -> group.status().storageFull() || group.health().faults().lacksSpace()));

@@ -74,6 +74,10 @@ public final class HostLoop implements Agent, Broadcast.Receiver {
 
   private long ticks;
   private long ticksBefore;
+
+  /** When the latest iteration began, to within a tick. */
+  private volatile long turnedAtNanos;
+
   private long nextTick;
 
   /** The first loop takes as its completions what concerns the whole host, too. */
@@ -88,6 +92,7 @@ public final class HostLoop implements Agent, Broadcast.Receiver {
     this.context = context;
     this.name = name;
     this.tickNanos = context.options.tick().toNanos();
+    this.turnedAtNanos = context.clock.nanoTime();
     this.completions = completions;
     this.isFirstLoop = completions.equals(context.control);
 
@@ -325,6 +330,12 @@ public final class HostLoop implements Agent, Broadcast.Receiver {
     return isStarted;
   }
 
+  /** Whether no iteration has begun for so many election timeouts. For any thread. */
+  boolean isIdleFor(int timeouts) {
+    long ticksSince = (context.clock.nanoTime() - turnedAtNanos) / tickNanos;
+    return ticksSince >= (long) timeouts * context.options.electionTicks();
+  }
+
   /** Ticks since the start, this turn's included. */
   long ticks() {
     return ticks;
@@ -410,6 +421,9 @@ public final class HostLoop implements Agent, Broadcast.Receiver {
 
   private int turn() {
     long now = context.clock.nanoTime();
+    if (now - turnedAtNanos >= tickNanos) {
+      turnedAtNanos = now;
+    }
     passIdleTicks(now);
     ticksBefore = ticks;
     batchDelay.beforeIteration(now);

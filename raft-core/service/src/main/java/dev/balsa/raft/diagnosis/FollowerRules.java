@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.diagnosis;
+
+import static dev.balsa.raft.diagnosis.ProblemKind.HOST_UNREACHABLE;
+import static dev.balsa.raft.diagnosis.ProblemKind.NOT_REPLICATING;
+
+import dev.balsa.raft.diagnosis.Step.Action;
+import dev.balsa.raft.health.FollowerFault;
+import dev.balsa.raft.health.ReplicaNotes;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Finds the members that run, but that their leader cannot replicate to. The evidence is the
+ * leader's, and a member's own report only supplies the cause. Releases up to ffd1af3b neither make
+ * nor read these findings.
+ */
+@NullMarked
+record FollowerRules(GroupView group) {
+  private static final String FOLLOWER = "follower-";
+  private static final String LOOP_BLOCKED = "loop-blocked";
+
+  /** What a replica can find that does not explain why it stores nothing. */
+  private static final Set<ProblemKind> UNRELATED =
+      EnumSet.of(
+          ProblemKind.NO_LEADER, ProblemKind.SESSION_TABLE_FULL, ProblemKind.STATE_UNENCODABLE);
+
+  static Map<String, String> findingsOf(ReplicaNotes notes) {
+    Map<String, String> findings = new TreeMap<>();
+    notes.followerFaults().forEach((id, fault) -> findings.put(FOLLOWER + id, fault.name()));
+    if (notes.isLoopIdle()) {
+      findings.put(LOOP_BLOCKED, "");
+    }
+    return findings;
+  }
+
+  private boolean has(long host, FollowerFault fault) {
+    return fault.name().equals(group.latest.findings().get(FOLLOWER + host));
+  }
+
+  /** Whether nothing that the leader has seen speaks against this member. */
+  boolean isReplicating(long host) {
+    ReplicaReport replica = group.replicaOn(host);
+    return !has(host, FollowerFault.SILENT)
+        && !has(host, FollowerFault.STUCK)
+        && (replica == null || !(isBlocked(replica) || failsToFetch(replica)));
+  }
+
+  /** A loop may also be idle for lack of work, but not while it leads or is sent heartbeats. */
+  boolean isBlocked(ReplicaReport replica) {
+    return replica.findings().containsKey(LOOP_BLOCKED)
+        && (replica.equals(group.latest)
+            ? replica.leads() && group.members().size() > 1
+            : has(replica.host(), FollowerFault.SILENT));
+  }
+
+  private boolean failsToFetch(ReplicaReport replica) {
+    return has(replica.host(), FollowerFault.FETCHING) && replica.has(ProblemKind.DISK_FAILING);
+  }
+
+  /** The members that store nothing, and for which no other rule has a cause. */
+  List<Long> stopped() {
+    return group.hosts(
+        each -> (isBlocked(each) || has(each.host(), FollowerFault.STUCK)) && !hasOtherCause(each));
+  }
+
+  private boolean hasOtherCause(ReplicaReport replica) {
+    return replica.isOff()
+        || group.isEmptied(replica.host())
+        || EnumSet.allOf(ProblemKind.class).stream()
+            .filter(kind -> !UNRELATED.contains(kind))
+            // A repair is only a notice, and does not end on a blocked loop.
+            .filter(kind -> kind != ProblemKind.REPAIRING || !isBlocked(replica))
+            .anyMatch(replica::has);
+  }
+
+  void findFaults() {
+    List<Long> stopped = stopped();
+    for (ReplicaReport replica : group.current) {
+      List<Long> host = List.of(replica.host());
+      String name = Step.named("host", host);
+      if (stopped.contains(replica.host()) && isBlocked(replica)) {
+        String detail = "the event loop of " + name + " is blocked";
+        group.add(NOT_REPLICATING, host, detail, group.step(Action.UNBLOCK_LOOP, host));
+      } else if (stopped.contains(replica.host()) || failsToFetch(replica)) {
+        String what = failsToFetch(replica) ? "cannot fetch a snapshot" : "acknowledges no entries";
+        String detail = name + " answers its leader, but " + what;
+        group.add(NOT_REPLICATING, host, detail, group.step(Action.CHECK_PATH, host));
+      } else if (has(replica.host(), FollowerFault.SILENT)
+          && !hasOtherCause(replica)
+          && !group.cutOff().contains(replica.host())) {
+        // A follower of an older release does not report a blocked loop.
+        group.add(
+            HOST_UNREACHABLE,
+            host,
+            name + " runs, but its answers do not reach its leader",
+            group.step(Action.CONNECT_HOSTS, host),
+            group.step(Action.UNBLOCK_LOOP, host));
+      }
+    }
+  }
+}
