@@ -202,3 +202,17 @@ tests:
         exp_samples:
           - {labels: '{alertname="ManyFailedProposals"}', value: 1}
           - {labels: '{alertname="ManyLeaderChanges"}', value: 1}
+
+  - name: a member runs and does not replicate, across a change of the leader
+    interval: 1m
+    input_series:
+      - {series: 'balsa_member_not_replicating{job="balsa-kv", instance="a"}', values: 0 1 0 1x2 0x9}
+      - {series: 'balsa_member_not_replicating{job="balsa-kv", instance="b"}', values: 0x5 1x9}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{alertname="MemberNotReplicating"}', value: 1}

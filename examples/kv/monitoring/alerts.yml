@@ -55,6 +55,16 @@ groups:
           summary: "{{ $labels.instance }} has no leader"
           description: "It takes no writes. Either a majority is down, or it is cut off from it."
 
+      # A member can be scraped while its event loop is blocked, or its link to the leader fails.
+      - alert: MemberNotReplicating
+        expr: max by (job) (balsa_member_not_replicating{job="balsa-kv"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "a member of {{ $labels.job }} is silent or cannot catch up"
+          description: "The leader's log names it and what to check. Stop no other member until it replicates again."
+
       - alert: ManyLeaderChanges
         expr: increase(etcd_server_leader_changes_seen_total{job="balsa-kv"}[15m]) >= 4 and on (job, instance) up
         for: 5m

@@ -267,13 +267,14 @@ groups:
           description: "Run balsa-admin status, and do what it says."
           runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#apply-stalled"
 
+      # Also a member that answers heartbeats and stores nothing. BalsaMemberMissing does not see it.
       - alert: BalsaMemberLagging
         expr: sum by (job) (balsa_groups_lagging_members) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }}: a member cannot catch up in {{ $value }} group(s)"
-          description: "The log names the member. Check its link, disk and state machine."
+          description: "balsa-admin status and the leader's log name the member. Check its link, MTU, disk and state machine."
           runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#slow-hosts"
 
       - alert: BalsaSoleFounderAtRisk

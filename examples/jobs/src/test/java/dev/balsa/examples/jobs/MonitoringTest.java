@@ -378,6 +378,23 @@ class MonitoringTest {
   }
 
   @Test
+  void aMemberThatRunsButDoesNotReplicateRaisesAnAlert() throws Exception {
+    promtool(
+        List.of(
+            // It is scraped, but its loop is blocked, or it cannot dial out.
+            story(
+                List.of(
+                    "b up 1x20", "b balsa_groups 1x20", "a balsa_groups_missing_members 0 1x19"),
+                List.of(firing("4m"), firing("7m", "BalsaMemberMissing"))),
+            // It gets no large packets, and answers on each new connection.
+            story(
+                List.of(
+                    "a balsa_groups_missing_members 0 1 0 1 1 0 1 0 1 1 0 1 0",
+                    "a balsa_groups_lagging_members 0 1x11"),
+                List.of(firing("9m"), firing("12m", "BalsaMemberLagging")))));
+  }
+
+  @Test
   void aShortGapBetweenBackupAndLogRaisesItsAlertButAFirstStartDoesNot() throws Exception {
     promtool(
         List.of(

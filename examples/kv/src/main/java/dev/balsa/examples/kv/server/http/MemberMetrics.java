@@ -282,11 +282,16 @@ public final class MemberMetrics {
         all,
         "balsa_feature_level_outdated",
         "Whether the cluster runs below the newest feature level.",
-        isBelowNewestLevel());
+        isRaised("groups_below_feature_level"));
+    gauge(
+        all,
+        "balsa_member_not_replicating",
+        "Whether this member leads, and another is silent or cannot catch up.",
+        isRaised("groups_missing_members") || isRaised("groups_lagging_members"));
   }
 
-  private boolean isBelowNewestLevel() {
-    boolean[] isBelow = {false};
+  private boolean isRaised(String hostGauge) {
+    boolean[] isRaised = {false};
     host.visit(
         new MetricVisitor() {
           @Override
@@ -294,14 +299,13 @@ public final class MemberMetrics {
 
           @Override
           public void gauge(Metric metric, LongSupplier value) {
-            isBelow[0] |=
-                metric.name().equals("groups_below_feature_level") && value.getAsLong() > 0;
+            isRaised[0] |= metric.name().equals(hostGauge) && value.getAsLong() > 0;
           }
 
           @Override
           public void histogram(Metric metric, HostMetrics.Histogram values) {}
         });
-    return isBelow[0];
+    return isRaised[0];
   }
 
   private void collectRepairs(MetricSnapshots.Builder all) {
