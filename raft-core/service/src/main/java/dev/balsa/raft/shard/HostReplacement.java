@@ -129,7 +129,7 @@ final class HostReplacement implements Dispatcher.Follower {
   private String advance(long host) {
     if (!isInUse(host)) {
       return cluster.requireHost(host).autoPromote()
-          ? "it was being repaired, so its vote in the catalog is not replaced; remove it, and run 'resize catalog'"
+          ? "it was being repaired, so its vote in the catalog is not replaced; start it, or remove it, which gives that vote to another host"
           : "it has no replica and no vote left to replace; start it, or remove it";
     }
     List<Long> together = silence.hosts().stream().filter(id -> fellSilentWith(host, id)).toList();
@@ -239,11 +239,9 @@ final class HostReplacement implements Dispatcher.Follower {
    */
   private Optional<Long> best(Stream<Long> hosts, List<Long> voters, long from, List<Long> failed) {
     Zones zones = Zones.of(cluster.members());
-    int critical = zones.critical(voters).size();
     return hosts
         .filter(to -> healthy.contains(to) && cluster.followsCatalog(to))
-        .filter(to -> !zones.isSafe(voters) || zones.isSafe(Zones.moved(voters, from, to)))
-        .filter(to -> zones.critical(Zones.moved(voters, from, to)).size() <= critical)
+        .filter(to -> zones.keepsSafety(voters, Zones.moved(voters, from, to)))
         .min(
             Comparator.<Long>comparingInt(to -> Collections.frequency(failed, to))
                 .thenComparing(steps.bestTargetFirst(zones, voters, from)));

@@ -13,14 +13,15 @@ import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.request.MembershipRequest;
 import dev.balsa.raft.node.sched.HostLogger;
+import dev.balsa.raft.placement.Zones;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -189,26 +190,15 @@ public final class SpareSwap {
     if (learner.zone().equals(voter.zone())) {
       return null;
     }
-    List<String> zones = new ArrayList<>();
-    for (long id : members.voters().toArray()) {
-      zones.add(members.member(id).zone().orElse(""));
-    }
-    if (!zones.contains(learner.zone().orElse(""))) {
+    List<Long> voters = LongStream.of(members.voters().toArray()).boxed().toList();
+    if (voters.stream().noneMatch(id -> members.member(id).zone().equals(learner.zone()))) {
       // It may be a distant read replica, for which commits must not wait.
       return "is in a zone without a voter";
     }
-    long before = criticalZones(zones);
-    zones.set(zones.indexOf(voter.zone().orElse("")), learner.zone().orElse(""));
     // No swap is ever undone, so a zone's short outage would cost the group its spread for good.
-    return criticalZones(zones) > before ? "would put too many voters into one zone" : null;
-  }
-
-  /** The number of zones whose loss leaves no quorum. Shards choose their targets by it too. */
-  private static long criticalZones(List<String> zones) {
-    return zones.stream()
-        .distinct()
-        .filter(zone -> !zone.isEmpty() && 2 * Collections.frequency(zones, zone) >= zones.size())
-        .count();
+    return Zones.of(members).keepsSafety(voters, Zones.moved(voters, voter.id(), learner.id()))
+        ? null
+        : "would put too many voters into one zone";
   }
 
   boolean isOwn(MembershipRequest request) {

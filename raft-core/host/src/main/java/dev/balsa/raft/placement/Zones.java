@@ -68,6 +68,14 @@ public record Zones(Map<Long, String> byHost) {
   }
 
   /**
+   * Whether a change of voters keeps a zone-safe set so, and does not increase the number of zones
+   * whose loss would stop the group.
+   */
+  public boolean keepsSafety(Collection<Long> before, Collection<Long> after) {
+    return isSafe(before) ? isSafe(after) : critical(after).size() <= critical(before).size();
+  }
+
+  /**
    * Fewer voters that are zone-safe, if no choice of as many hosts is, so that no move can help. It
    * keeps as many of the present voters as it can.
    */
