@@ -6,6 +6,8 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +26,8 @@ public final class HealthAccess {
   private static volatile @Nullable Consumer<Object> replacements;
   private static volatile @Nullable Function<Object, Machine> machines;
   private static volatile @Nullable Function<Object, Map<Long, String>> wrongBuilds;
+  private static volatile @Nullable Predicate<Object> stalledLoops;
+  private static volatile @Nullable ToLongFunction<Object> snapshotAdvances;
 
   /** A replica's state machine. Only a read may ask for the index that it has applied. */
   public record Machine(Object stateMachine, LongSupplier appliedIndex) {}
@@ -47,6 +51,22 @@ public final class HealthAccess {
 
   public static void registerWrongBuilds(Function<Object, Map<Long, String>> wrongBuildsOf) {
     wrongBuilds = wrongBuildsOf;
+  }
+
+  public static void registerProgress(
+      Predicate<Object> isLoopStalled, ToLongFunction<Object> snapshotAdvancesOf) {
+    stalledLoops = isLoopStalled;
+    snapshotAdvances = snapshotAdvancesOf;
+  }
+
+  /** Whether the event loop of a {@code RaftNode} is stalled. Its host's other loops may run. */
+  public static boolean isLoopStalled(Object node) {
+    return Objects.requireNonNull(stalledLoops).test(node);
+  }
+
+  /** A counter that grows while a {@code RaftNode} gets further with a snapshot's installation. */
+  public static long snapshotAdvancesOf(Object node) {
+    return Objects.requireNonNull(snapshotAdvances).applyAsLong(node);
   }
 
   /** For the host of a {@code RaftNode}: why groups have refused its build, by group. */

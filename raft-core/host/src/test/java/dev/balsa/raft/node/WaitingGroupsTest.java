@@ -20,7 +20,9 @@ import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -282,7 +284,12 @@ class WaitingGroupsTest {
     }
 
     List<String> seen = new ArrayList<>();
-    Runnable record = () -> joiner.node().snapshotProgress().ifPresent(seen::add);
+    Set<Long> advances = new HashSet<>();
+    Runnable record =
+        () -> {
+          joiner.node().snapshotProgress().ifPresent(seen::add);
+          advances.add(HealthAccess.snapshotAdvancesOf(joiner.node()));
+        };
     joiner.transport.afterEachChunk(record);
     List<ApplyProgress> activity = new ArrayList<>(List.of(HealthAccess.progressOf(joiner.node())));
     joiner.machine().afterRead =
@@ -295,6 +302,7 @@ class WaitingGroupsTest {
     String allBytes = " the snapshot at index \\d+: ([1-9]\\d*) of \\1 bytes";
     assertThat(seen.get(seen.size() - 2)).matches("fetching" + allBytes);
     assertThat(seen.get(seen.size() - 1)).matches("loading" + allBytes);
+    assertThat(advances).hasSameSizeAs(Set.copyOf(seen));
     assertThat(activity.get(0)).isIn(ApplyProgress.PAUSED, ApplyProgress.STOPPED);
     assertThat(activity.get(1)).isIn(ApplyProgress.ADVANCING, ApplyProgress.CATCHING_UP);
     assertThat(joiner.node().snapshotProgress()).isEmpty();

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
+import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.shard.ShardInfo.Phase;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
@@ -34,7 +34,7 @@ final class MoveWatch {
   private final Map<Long, Watch> watches = new TreeMap<>();
 
   /** By shard: how far this host, as a target, was at its last report. */
-  private final Map<Long, List<Object>> positions = new TreeMap<>();
+  private final Map<Long, Long> positions = new TreeMap<>();
 
   private long reportedAt;
   private long term;
@@ -74,7 +74,7 @@ final class MoveWatch {
   }
 
   private void maybeReportProgress(Placement shard, RaftNode<?> node) {
-    List<Object> position = List.of(node.status().appliedIndex(), node.snapshotProgress());
+    Long position = node.status().appliedIndex() + HealthAccess.snapshotAdvancesOf(node);
     if (!position.equals(positions.put(node.group(), position))) {
       var unused =
           cluster.report(

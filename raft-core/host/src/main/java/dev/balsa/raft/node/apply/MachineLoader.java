@@ -89,7 +89,7 @@ final class MachineLoader {
   }
 
   private void onRead(long position) {
-    health.loading.bytes = position;
+    health.loading.advanceTo(position);
     // Otherwise the diagnosis takes a long load for a hang, and advises a restart.
     health.activity().step(context.clock.nanoTime());
   }

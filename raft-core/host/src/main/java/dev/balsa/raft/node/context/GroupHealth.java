@@ -93,6 +93,11 @@ public final class GroupHealth {
     return loading.describe().or(transfers.progress::describe);
   }
 
+  /** A counter that grows while a snapshot's fetch or load gets further. */
+  public long snapshotAdvances() {
+    return loading.advances() + transfers.progress.advances();
+  }
+
   /** Enables {@link #runSlow}. To be called before {@link #applies} is first used. */
   public void allowSlowCalls() {
     if (context.databasePool != null) {

@@ -2,19 +2,27 @@
 package dev.balsa.raft.node.context;
 
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.NullMarked;
 
 /**
  * How far one step of installing a snapshot is.
  *
- * <p><b>Threads.</b> Any. The fields are only displayed, so they need not change together.
+ * <p><b>Threads.</b> One writes at a time, and any reads. The fields need not change together.
  */
 @NullMarked
 public final class SnapshotProgress {
   /** What is being done, such as "loading the snapshot at index 7"; empty if nothing is. */
   private volatile String step = "";
 
-  public volatile long bytes;
+  private volatile long bytes;
+
+  /** The step that began last, and the most bytes that any attempt at it has reached. */
+  private volatile String lastVerb = "";
+
+  private volatile long lastIndex;
+  private volatile long furthestBytes;
+  private final AtomicLong advances = new AtomicLong();
 
   /** 0 while the size is unknown. */
   public volatile long totalBytes;
@@ -23,6 +31,25 @@ public final class SnapshotProgress {
     bytes = 0;
     totalBytes = 0;
     step = verb + " the snapshot at index " + index;
+    if (index != lastIndex || !verb.equals(lastVerb)) {
+      lastVerb = verb;
+      lastIndex = index;
+      furthestBytes = 0;
+      advances.incrementAndGet();
+    }
+  }
+
+  public void advanceTo(long positionBytes) {
+    bytes = positionBytes;
+    if (positionBytes > furthestBytes) {
+      furthestBytes = positionBytes;
+      advances.incrementAndGet();
+    }
+  }
+
+  /** Does not grow while attempts repeat what an earlier one did, as on a disk that stays full. */
+  long advances() {
+    return advances.get();
   }
 
   public void end() {

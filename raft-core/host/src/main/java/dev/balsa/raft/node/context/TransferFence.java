@@ -91,7 +91,7 @@ public final class TransferFence {
       synchronized (TransferFence.this) {
         requireOpen();
         sink.write(bytes, offset, length);
-        progress.bytes = sink.position();
+        progress.advanceTo(sink.position());
       }
     }
 

@@ -2,6 +2,7 @@
 package dev.balsa.raft.node.sched;
 
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,9 @@ public final class LoopStalls {
 
   /** Whether a loop has stopped, for any reason. */
   public volatile boolean isStalled;
+
+  /** The agent names of the loops that have stopped. */
+  public volatile Set<String> stalledLoops = Set.of();
 
   /** How much of the longest stall was spent outside the state machines and the storage. */
   public volatile long blockedSeconds;

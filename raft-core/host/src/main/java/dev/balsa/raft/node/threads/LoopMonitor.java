@@ -3,6 +3,7 @@ package dev.balsa.raft.node.threads;
 
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.LoopStalls;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -72,17 +73,18 @@ final class LoopMonitor implements Runnable {
   }
 
   void check() {
-    boolean isStalled = false;
+    Set<String> stalled = new HashSet<>();
     long blockedChecks = 0;
     for (Watch watch : watches) {
       watch.check();
       if (watch.missedChecks >= STALLED_AFTER_CHECKS) {
-        isStalled = true;
+        stalled.add(watch.runner.activity().agentName());
         blockedChecks = Math.max(blockedChecks, watch.blockedChecks);
       }
     }
     stalls.blockedSeconds = blockedChecks;
-    stalls.isStalled = isStalled;
+    stalls.stalledLoops = stalled;
+    stalls.isStalled = !stalled.isEmpty();
   }
 
   /** A restart would not shorten such a call, and would repeat it in the replay. */
