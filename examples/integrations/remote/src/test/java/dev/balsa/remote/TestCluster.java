@@ -7,6 +7,7 @@ import static dev.balsa.raft.waiting.Waits.awaitNonNull;
 import com.google.common.util.concurrent.Futures;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
@@ -26,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
@@ -110,6 +112,7 @@ public final class TestCluster implements AutoCloseable {
   public Supplier<Total> shardMachines = Total::new;
   public Consumer<Members> beforeStart = founders -> {};
   public Consumer<NodeOptions.Builder> options = defaults -> {};
+  public LongFunction<NodeListener> listeners = host -> NodeListener.NONE;
 
   /** If set, the founders of a single group read this clock. */
   TestClock clock;
@@ -170,6 +173,7 @@ public final class TestCluster implements AutoCloseable {
         RaftHost.builder()
             .self(id)
             .options(options)
+            .listener(listeners.apply(id))
             .storage(Wal.in(WalConfig.of(directory.resolve("host" + id)).withSegmentBytes(1 << 20)))
             .transport(NettyTransport.builder().bind(it.peerAddress).build());
     if (isPreset) {

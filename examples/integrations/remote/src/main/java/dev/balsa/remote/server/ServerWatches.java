@@ -155,9 +155,8 @@ final class ServerWatches {
     Q query = calls.queries().decode(watch.getQuery(), "QUERY_FAILED");
 
     var unused =
-        calls
-            .replicas()
-            .apply(request.getShard())
+        stuck
+            .addLookup(calls.groups().main(), calls.replicas().apply(request.getShard()))
             .thenCompose(
                 replica -> {
                   RaftNode<?> node = replica.node();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote.server;
 
+import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftNode;
@@ -17,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Ends the calls that the local replica is unlikely to serve soon, so that their clients try
- * another host. The replica may be cut off from its peers, or its apply thread may be occupied. The
- * client can detect neither, because this port still answers pings.
+ * another host. The replica may be cut off from its peers, its event loop may be stalled, or its
+ * apply thread may be occupied. The client can detect none of that, because this port still answers
+ * pings.
  *
  * <p>A query that has begun is never ended, since its retry would occupy a second member.
  *
@@ -36,6 +38,20 @@ final class StuckCalls {
     if (lacksLeader(node)) {
       throw noLeader(node);
     }
+  }
+
+  /** Adds the search for a shard's replica, which can wait for this host's catalog. */
+  <T> CompletableFuture<T> addLookup(RaftNode<?> catalog, CompletableFuture<T> lookup) {
+    if (!lookup.isDone()) {
+      add(
+          lookup,
+          () -> {
+            if (isStalled(catalog)) {
+              lookup.completeExceptionally(noLeader(catalog));
+            }
+          });
+    }
+    return lookup;
   }
 
   /** Reports the outcome of a submitted command that is safe to repeat, exactly once. */
@@ -90,7 +106,7 @@ final class StuckCalls {
     add(
         read,
         () -> {
-          if (needsLeader && lacksLeader(node) && tryWithdraw.getAsBoolean()) {
+          if ((needsLeader ? lacksLeader(node) : isStalled(node)) && tryWithdraw.getAsBoolean()) {
             read.completeExceptionally(noLeader(node));
           } else if (isBehind(node) && tryWithdraw.getAsBoolean()) {
             read.completeExceptionally(behind(node));
@@ -136,7 +152,16 @@ final class StuckCalls {
 
   /** A replica that is stopped, halted or removed refuses calls itself, with a better reason. */
   private static boolean lacksLeader(RaftNode<?> node) {
-    return node.isLeaderless() && node.condition().refusing(Use.PROPOSE) == null;
+    return isStalled(node)
+        || (node.isLeaderless() && node.condition().refusing(Use.PROPOSE) == null);
+  }
+
+  /**
+   * A stalled loop cannot notice that it has lost its leader, or time out a call. The calls of a
+   * group's only member keep waiting, because no other host could serve them.
+   */
+  private static boolean isStalled(RaftNode<?> node) {
+    return HealthAccess.isLoopStalled(node) && node.status().membership().members().size() > 1;
   }
 
   /** Later than the replica's own timeout, which names the cause but needs the apply thread. */
@@ -159,6 +184,10 @@ final class StuckCalls {
   }
 
   private static String describeNoLeader(RaftNode<?> node) {
+    if (isStalled(node)) {
+      return "the event loop of group %s on host %s is stalled; use another host"
+          .formatted(node.group(), node.self().id());
+    }
     return "host %s knows no leader of group %s; use another host, and check that a majority of the voters is running and connected"
         .formatted(node.self().id(), node.group());
   }

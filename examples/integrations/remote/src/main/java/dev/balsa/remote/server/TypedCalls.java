@@ -142,7 +142,8 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
   /** Never throws: each outcome goes to {@link Output#end}. */
   void run(Request request, Output output, StuckCalls stuck) {
     try {
-      CompletableFuture<Shards.Replica<R, M>> found = replicas.apply(request.getShard());
+      CompletableFuture<Shards.Replica<R, M>> found =
+          stuck.addLookup(groups.main(), replicas.apply(request.getShard()));
       if (found.isDone() && !found.isCompletedExceptionally()) {
         run(request, found.join(), output, stuck);
       } else {
