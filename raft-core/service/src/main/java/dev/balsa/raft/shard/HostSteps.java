@@ -73,30 +73,34 @@ final class HostSteps implements Dispatcher.Follower {
   private MembershipChange withRoles(MembershipChange change, Membership members) {
     for (long id : catalog.removed) {
       if (members.contains(id)) {
-        return (members.isVoter(id) ? withNewVoter(change, members) : change).remove(id);
+        return (hasVote(members, id) ? withNewVoter(change, members, id) : change).remove(id);
       }
     }
-    // A voter that is being repaired is a learner for a while, and gets its vote back.
-    long voters =
-        members.members().stream()
-            .filter(each -> members.isVoter(each.id()) || each.autoPromote())
-            .count();
+    long voters = members.members().stream().filter(each -> hasVote(members, each.id())).count();
     boolean grows =
         !catalog.hasPinnedVoters
             && voters < MIN_VOTERS
             && cluster.hostIds().stream().filter(cluster.host()::isReachable).count() >= MIN_VOTERS;
-    return grows ? withNewVoter(change, members) : change;
+    return grows ? withNewVoter(change, members, 0) : change;
   }
 
-  /** Promotes the best learner, if any answers. */
-  private MembershipChange withNewVoter(MembershipChange change, Membership members) {
+  /** A voter that is being repaired is a learner for a while, and gets its vote back. */
+  private static boolean hasVote(Membership members, long id) {
+    return members.isVoter(id) || members.member(id).autoPromote();
+  }
+
+  /** Promotes the best learner, if any answers, in place of a host, or in addition for 0. */
+  private MembershipChange withNewVoter(MembershipChange change, Membership members, long from) {
+    List<Long> voters =
+        members.members().stream().map(Member::id).filter(id -> hasVote(members, id)).toList();
     return cluster.node().status().progress().stream()
         .filter(Status.PeerProgress::active)
         .map(Status.PeerProgress::id)
-        .filter(id -> members.learners().contains(id) && !catalog.removed.contains(id))
+        .filter(id -> members.learners().contains(id) && !voters.contains(id))
+        .filter(id -> !catalog.removed.contains(id))
         .min(
             Comparator.<Long, Boolean>comparing(catalog.draining::contains)
-                .thenComparing(bestTargetFirst(Zones.of(members), cluster.voters(), 0)))
+                .thenComparing(bestTargetFirst(Zones.of(members), voters, from)))
         .map(change::promote)
         .orElse(change);
   }

@@ -411,17 +411,29 @@ class HostReplacementTest {
     assertThat(notices()).contains("no replica and no vote left");
   }
 
-  @Test
-  void aHostThatDiesDuringItsRepairIsLeftToTheOperator() {
-    begin("----");
+  private void killHost3DuringItsRepair() {
     hosts.await(hosts.on(1).delete(SHARD));
     hosts.crash(3);
     hosts.disks.put(3L, TestCluster.disk(3, 999));
     hosts.start(3);
     hosts.runUntil(() -> !cluster().members().isVoter(3));
     kill(3);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"----, false, 4", "----, true, 4", "abcac, true, 5"})
+  void aHostThatDiesDuringItsRepairPassesItsVoteOnWhenItIsRemoved(
+      String zones, boolean areVotersChosen, long successor) {
+    begin(zones);
+    if (areVotersChosen) {
+      hosts.await(hosts.on(1).setCatalogVoters(Hosts.FIRST));
+    }
+    killHost3DuringItsRepair();
     assertThat(cluster().voters()).containsExactly(1L, 2L);
     assertThat(notices()).contains("it was being repaired");
+    hosts.await(hosts.on(1).removeHost(3));
+    hosts.run(3_000);
+    assertThat(cluster().voters()).containsExactly(1L, 2L, successor);
   }
 
   @ParameterizedTest
