@@ -80,7 +80,7 @@ final class AddCommand extends ReplicaCommands.OnGroup {
     while (member(calls).filter(MemberReport::getVoter).isEmpty()) {
       tool.terminal.progress("learner " + id, "waiting for it to catch up");
       try {
-        calls.onLeader(group.id, stub -> stub.promote(AdminTool.target(group.id, id)));
+        calls.promote(group.id, id);
         return;
       } catch (AdminException e) {
         // A large state can take much longer to copy than the timeout.

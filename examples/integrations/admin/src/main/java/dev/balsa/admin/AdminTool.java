@@ -299,8 +299,8 @@ public final class AdminTool {
   @Command(description = "Make a learner a voter, once it has caught up.")
   void promote(@Parameters(paramLabel = "ID") long id, @Mixin Group group)
       throws InterruptedException {
-    connect(group.id).onLeader(group.id, stub -> stub.promote(target(group.id, id)));
-    terminal.done("promoted member " + id);
+    boolean isNew = connect(group.id).promote(group.id, id);
+    terminal.done(isNew ? "promoted member " + id : "member " + id + " votes already");
   }
 
   @Command(description = "Remove a member, or a drained host, for good.")

@@ -216,6 +216,25 @@ final class Calls {
         });
   }
 
+  /**
+   * Returns false if the member votes already. With {@code replace-after}, the leader can promote a
+   * learner between the advice of {@code status} and this call.
+   */
+  boolean promote(long group, long member) throws InterruptedException {
+    try {
+      onLeader(group, stub -> stub.promote(AdminTool.target(group, member)));
+      return true;
+    } catch (AdminException e) {
+      // After any other failure, the leader may list a voter whose promotion has not committed.
+      if (e.reason.equals("INVALID_CHANGE")
+          && refresh().group(group).getMembersList().stream()
+              .anyMatch(each -> each.getId() == member && each.getVoter())) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
   private AdminFutureStub timed(Survey.Host host) {
     return endpoints
         .stub(host.address())
