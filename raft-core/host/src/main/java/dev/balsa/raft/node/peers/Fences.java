@@ -25,13 +25,15 @@ import org.jspecify.annotations.NullMarked;
 final class Fences {
   private final HostContext context;
   private final FoundingConflicts conflicts;
+  private final GroupTable<?> groups;
   private final Map<Long, Founding> fenced = new ConcurrentSkipListMap<>();
   private final Map<Long, Boolean> unwritten = new ConcurrentSkipListMap<>();
   private final AtomicBoolean isWriteQueued = new AtomicBoolean();
 
-  Fences(HostContext context, FoundingConflicts conflicts) {
+  Fences(HostContext context, FoundingConflicts conflicts, GroupTable<?> groups) {
     this.context = context;
     this.conflicts = conflicts;
+    this.groups = groups;
   }
 
   /** The fenced founding of each group. */
@@ -55,13 +57,19 @@ final class Fences {
       store(group, before, false);
     }
     store(group, founding, true);
-    conflicts.report(
+    conflicts.reportWhile(
+        () -> !hasRejoined(group, founding),
         group,
         Runbook.SUPERSEDED_REPLICA,
         "this replica is superseded, so it serves nothing and keeps its files: "
             + why
-            + ". It resumes if the current group has this host as a member; otherwise shut the host down, or delete the replica. If this is the copy to keep, stop the other one and run 'wal reinstate' here",
-        true);
+            + ". It resumes if the current group has this host as a member; otherwise shut the host down, or delete the replica. If this is the copy to keep, stop the other one and run 'wal reinstate' here");
+  }
+
+  /** The fence stays until the successor's state is durable, but the replica is no old copy now. */
+  private boolean hasRejoined(long group, Founding old) {
+    PeerGroup replica = groups.find(group);
+    return replica != null && replica.membership().founding().supersedes(old);
   }
 
   synchronized void remove(long group, Founding founding) {

@@ -15,6 +15,7 @@ import java.util.Collection;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -47,7 +48,8 @@ public final class FoundingConflicts {
   private static final String EITHER_SIDE_REMEDY =
       "Most likely it was founded by members with empty directories, so it serves nothing and keeps its files. Check with 'wal compare'. If this directory is the accident, mount the real one, or move it away and start an empty one with join(...); nothing needs forcing while the real members have a quorum. If it holds the real data, stop the other founding's members and run 'wal reinstate' on it";
 
-  private record Conflict(Runbook problem, String description, long seenAtNanos, boolean isFinal) {}
+  private record Conflict(
+      Runbook problem, String description, BooleanSupplier holds, boolean isFinal) {}
 
   private final HostContext context;
   private final LongPredicate isBoundByAnyGroup;
@@ -113,10 +115,7 @@ public final class FoundingConflicts {
 
   private @Nullable Conflict current(long group) {
     Conflict conflict = conflicts.isEmpty() ? null : conflicts.get(group);
-    boolean isCurrent =
-        conflict != null
-            && (conflict.isFinal || context.clock.nanoTime() - conflict.seenAtNanos < lingerNanos);
-    return isCurrent ? conflict : null;
+    return conflict != null && conflict.holds.getAsBoolean() ? conflict : null;
   }
 
   /** The group has left the host. */
@@ -124,14 +123,24 @@ public final class FoundingConflicts {
     conflicts.remove(group);
   }
 
-  /** Logs and shows a conflict. One that is not final ends unless it is reported again. */
-  void report(long group, Runbook problem, String finding, boolean isFinal) {
-    String description = finding + problem.reference();
-    if (isFinal || of(group).isEmpty()) {
-      LOG.error("member {}: group {}: {}", context.identity.member(), group, description);
+  /** Logs and shows a conflict, which ends unless it is reported again. */
+  void report(long group, Runbook problem, String finding) {
+    long seenAtNanos = context.clock.nanoTime();
+    BooleanSupplier isRecent = () -> context.clock.nanoTime() - seenAtNanos < lingerNanos;
+    show(group, new Conflict(problem, finding + problem.reference(), isRecent, false));
+  }
+
+  /** Logs a conflict, and shows it in preference to later ones for as long as it holds. */
+  void reportWhile(BooleanSupplier holds, long group, Runbook problem, String finding) {
+    show(group, new Conflict(problem, finding + problem.reference(), holds, true));
+  }
+
+  private void show(long group, Conflict seen) {
+    if (seen.isFinal || of(group).isEmpty()) {
+      LOG.error("member {}: group {}: {}", context.identity.member(), group, seen.description);
     }
-    Conflict seen = new Conflict(problem, description, context.clock.nanoTime(), isFinal);
-    conflicts.merge(group, seen, (known, now) -> known.isFinal ? known : now);
+    conflicts.merge(
+        group, seen, (known, now) -> known.isFinal && known.holds.getAsBoolean() ? known : now);
   }
 
   /** A member of another, committed founding has sent a message on this route. */
@@ -147,7 +156,7 @@ public final class FoundingConflicts {
             + ". They refuse each other. "
             + COMPARE
             + REPLACE;
-    report(group.id(), Runbook.TWO_FOUNDINGS, description, false);
+    report(group.id(), Runbook.TWO_FOUNDINGS, description);
     if (!route.to().matches(context.identity.member())
         && !isBoundByAnyGroup.test(route.from().id())
         && isAccident(group, route.from().id())) {
@@ -188,7 +197,7 @@ public final class FoundingConflicts {
             group.membership());
     conflicts.put(
         group.id(),
-        new Conflict(Runbook.TWO_FOUNDINGS, String.valueOf(reason.getMessage()), 0, true));
+        new Conflict(Runbook.TWO_FOUNDINGS, String.valueOf(reason.getMessage()), () -> true, true));
     // Or a restart would serve again whenever that peer is unreachable.
     context.directory.setSuperseded(group.id(), true);
     group.health().fail("it was founded twice", reason);

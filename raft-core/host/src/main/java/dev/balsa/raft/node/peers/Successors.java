@@ -72,7 +72,7 @@ public final class Successors {
     this.context = context;
     this.peers = peers;
     this.groups = groups;
-    this.fences = new Fences(context, peers.conflicts());
+    this.fences = new Fences(context, peers.conflicts(), groups);
     this.electionNanos = context.options.electionTicks() * context.options.tick().toNanos();
     this.unsettledAtNanos = context.clock.nanoTime();
     this.nextRoundNanos = new AtomicLong(unsettledAtNanos);
@@ -265,7 +265,7 @@ public final class Successors {
   }
 
   private void report(long group, String finding) {
-    peers.conflicts().report(group, Runbook.SUPERSEDED_REPLICA, finding, false);
+    peers.conflicts().report(group, Runbook.SUPERSEDED_REPLICA, finding);
   }
 
   /** What answers at the peer's address is in a cluster that was made out of this one offline. */
