@@ -209,6 +209,21 @@ public final class Faults {
     return new Faults(kind::equals, plan).with(mix);
   }
 
+  /** One fault that leaves a voter running but useless. This share of the seeds has shards. */
+  static Faults uselessVoters(int shardsPercent) {
+    List<FaultKind> kinds =
+        List.of(FaultKind.BLOCKED_LOOP, FaultKind.ONE_WAY_CUT, FaultKind.LARGE_FRAME_LOSS);
+    Mix mix =
+        Mix.NONE
+            .with(shardsPercent, Feature.SHARDS)
+            .with(50, Feature.REPAIR)
+            .with(25, Feature.DATABASES, Feature.TIME, Feature.LEASES, Feature.PRESET);
+    Plan plan =
+        (chance, horizon) ->
+            Stream.of(new Strike(kinds.get(chance.below(kinds.size())), 0, 0, chance.nextLong()));
+    return new Faults(kinds::contains, plan).with(mix);
+  }
+
   /** Each seed has one of these kinds, so that its bounds apply. */
   static Faults oneOf(FaultKind... kinds) {
     return new Faults(

@@ -554,7 +554,19 @@ public record Profile(String name, String story, int members, Duration duration,
               "torn power cuts with repair on, while members come, go and change what they are",
               3,
               MINUTE,
-              Faults.tornChurn()));
+              Faults.tornChurn()),
+          new Profile(
+              "useless-voters",
+              "a voter runs but cannot help, and status must not count it",
+              3,
+              Duration.ofSeconds(10),
+              Faults.uselessVoters(50)),
+          new Profile(
+              "useless-voters-5",
+              "useless-voters with one group of five members",
+              5,
+              Duration.ofSeconds(10),
+              Faults.uselessVoters(0)));
 
   private static Profile of(String name, String story, int members, FaultKind... kinds) {
     return new Profile(name, story, members, MINUTE, Faults.all(kinds));

@@ -71,7 +71,9 @@ public enum Property {
   /** No automatic choice crowds a zone without need, and the hosts' priorities settle. */
   ZONES("Zones"),
   /** Only a silent host is replaced, no group becomes weaker by it, and a dead one is replaced. */
-  REPLACEMENT("Replacement");
+  REPLACEMENT("Replacement"),
+  /** A group survives as many failures as {@code status} says, and a slow voter still counts. */
+  TOLERANCE("Tolerance");
 
   private final String title;
 

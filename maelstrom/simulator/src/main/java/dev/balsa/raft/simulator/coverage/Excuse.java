@@ -36,6 +36,7 @@ public enum Excuse {
   ABSENT_VOTER("a group with a torn write waited for an absent voter"),
   LOST_VOTER("a group with a torn write needs a recovery, because a voter has no log"),
   DISCARD_NEEDS_LEVEL("below feature level 3 a torn write was withheld, or cost a member its log"),
+  BETWEEN_FOLLOWERS("status counted on two followers whose link to each other was faulty"),
   HUNG_FUTURES("requests outlasted their timeout on a member whose apply hung or was overloaded"),
   SMALL_INBOX("a quiet caller found a small inbox filled by loud ones"),
   TIME_LAGS("the time lagged after a clock was set back"),

@@ -41,6 +41,11 @@ public enum Situation {
   TORN_WRITE_DISCARDED("a start discards a torn write whose entries cannot be marked"),
   CUT_IN_CURE("the power fails again before a torn entry is repaired or dropped"),
 
+  // Voters that run, but cannot help.
+  USELESS_UNDER_LOAD("status names a useless voter under load"),
+  USELESS_WHILE_IDLE("status names a useless voter of an idle group"),
+  USELESS_IN_CATALOG("status names a useless voter of the catalog"),
+
   // The operator profiles.
   FOUNDED_TWICE("a group is founded twice"),
   FOUNDINGS_MEET("two foundings meet"),

@@ -244,6 +244,9 @@ public final class HostProcess implements Turns.Member {
 
   @Override
   public boolean isHeldUp(Agent agent) {
+    if (machine.isLoopBlocked() && agent.name().startsWith("loop")) {
+      return true;
+    }
     if ((machine.applyNanos() > 0 || hosted().commandNanos > 0)
         && agent.name().startsWith("apply")) {
       return machine.applyNanos() == Machine.HANGS || cluster.scheduler().now() < appliesAgainAt;

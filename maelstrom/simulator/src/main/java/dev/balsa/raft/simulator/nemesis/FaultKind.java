@@ -30,6 +30,7 @@ import dev.balsa.raft.simulator.sharded.Deployment;
 import dev.balsa.raft.simulator.sharded.Drills;
 import dev.balsa.raft.simulator.sharded.ProblemDrills;
 import dev.balsa.raft.simulator.sharded.ShardFaults;
+import dev.balsa.raft.simulator.sharded.ShardTolerance;
 import dev.balsa.raft.simulator.story.AimedStories;
 import dev.balsa.raft.simulator.story.ApplyStories;
 import dev.balsa.raft.simulator.story.DeathDrill;
@@ -38,6 +39,8 @@ import dev.balsa.raft.simulator.story.LinkStories;
 import dev.balsa.raft.simulator.story.MemberStories;
 import dev.balsa.raft.simulator.story.MembershipStories;
 import dev.balsa.raft.simulator.story.NetworkStories;
+import dev.balsa.raft.simulator.story.ToleranceDrill;
+import dev.balsa.raft.simulator.story.VoterFault;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.sim.IoObserver.Operation;
 import java.util.List;
@@ -239,6 +242,9 @@ public enum FaultKind {
   // Procedures: work of several steps, mostly an operator's. They run one after the other.
   UNATTENDED_DEATHS(
       soon(), moment(), service(DeathDrill::run).or(drill(Drills::loseHostsUnattended))),
+  BLOCKED_LOOP(soon(), moment(), uselessVoter(VoterFault.Kind.BLOCKED_LOOP)),
+  ONE_WAY_CUT(soon(), moment(), uselessVoter(VoterFault.Kind.ONE_WAY_CUT)),
+  LARGE_FRAME_LOSS(soon(), moment(), uselessVoter(VoterFault.Kind.LARGE_FRAME_LOSS)),
   EMPTY_MEMBERS(soon(), moment(), mistake(DirectoryMistakes::emptyAny)),
   EMPTY_ALL_AND_CORRUPT_ONE(soon(), moment(), mistake(DirectoryMistakes::emptyAllAndCorruptOne)),
   EMPTY_AND_JOIN(soon(), moment(), mistake(DirectoryMistakes::emptyAndJoin)),
@@ -346,6 +352,11 @@ public enum FaultKind {
   private static Fault shards(BiFunction<Deployment<?>, SeededRandom, Runnable> fault) {
     return (cluster, chance) ->
         cluster instanceof Deployment<?> hosts ? fault.apply(hosts, chance) : null;
+  }
+
+  private static Fault uselessVoter(VoterFault.Kind kind) {
+    return service((world, chance) -> ToleranceDrill.run(world, chance, kind))
+        .or(drill(drills -> ShardTolerance.run(drills, kind)));
   }
 
   private final String words = name().toLowerCase(Locale.ROOT).replace('_', '-');

@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator.network;
 
 import dev.balsa.raft.message.MalformedMessageException;
 import dev.balsa.raft.message.MessageCodec;
+import dev.balsa.raft.netty.ProtobufMessageCodec;
 import dev.balsa.raft.simulator.time.Digests;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -46,12 +47,21 @@ public final class Frame {
     return new Frame(from, to, bytes);
   }
 
-  long from() {
+  public long from() {
     return from;
   }
 
-  long to() {
+  public long to() {
     return to;
+  }
+
+  /** The group of its message. The frame must be intact. */
+  public long group() {
+    try {
+      return new ProtobufMessageCodec().decode(ByteBuffer.wrap(bytes)).group();
+    } catch (MalformedMessageException e) {
+      throw new IllegalStateException(e);
+    }
   }
 
   byte[] bytes() {

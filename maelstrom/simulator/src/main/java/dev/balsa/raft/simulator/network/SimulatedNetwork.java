@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.network;
 
+import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.simulator.time.Scheduler;
 import dev.balsa.raft.simulator.time.SeededRandom;
@@ -56,6 +57,7 @@ public final class SimulatedNetwork {
     private int changes;
 
     private boolean flaps;
+    private boolean dropsLarge;
     private long lastArrival;
 
     /** The last arrival of the frames that overtake entries. */
@@ -278,7 +280,22 @@ public final class SimulatedNetwork {
   }
 
   boolean passes(Message message, Frame frame) {
-    return filter == null || filter.test(message, frame);
+    return (filter == null || filter.test(message, frame))
+        && !(dropsLarge(frame.from(), frame.to()) && isLarge(message));
+  }
+
+  /** Sets whether one direction drops {@linkplain #isLarge large frames} and stalls snapshots. */
+  public void dropLarge(long from, long to, boolean drops) {
+    wire(from, to).dropsLarge = drops;
+  }
+
+  boolean dropsLarge(long from, long to) {
+    return wire(from, to).dropsLarge;
+  }
+
+  /** Simulated commands are hardly longer than a heartbeat, so any entry makes a frame large. */
+  public static boolean isLarge(Message message) {
+    return message instanceof AppendEntries append && !append.entries().isEmpty();
   }
 
   /** From now on what a member is sent is held up, or that arrives at last. */

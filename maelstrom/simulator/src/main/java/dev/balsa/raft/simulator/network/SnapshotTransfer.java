@@ -113,10 +113,14 @@ final class SnapshotTransfer {
   }
 
   private void copy() throws IOException {
-    if (world.network().isSilent(remote.id()) && silentNanos < TIMEOUT_NANOS) {
+    boolean isDropped = world.network().dropsLarge(remote.id(), local.id());
+    if ((isDropped || world.network().isSilent(remote.id())) && silentNanos < TIMEOUT_NANOS) {
       silentNanos += SILENT_LOOK_NANOS;
       local.later(SILENT_LOOK_NANOS, () -> step(this::copy));
       return;
+    }
+    if (isDropped) {
+      throw broken();
     }
     requireReachable();
     byte[] piece = new byte[1 + world.chance().below(MAX_PIECE_BYTES)];

@@ -161,6 +161,7 @@ final class Advice {
     effects.getOrDefault(step.action(), () -> {}).run();
     switch (step.action()) {
       case WAIT, ASK_HOSTS, FIND_OTHER_SIDE, CONNECT_HOSTS, FREE_SPACE, CHECK_DISK, SEND_LESS -> {}
+      case CHECK_PATH, UNBLOCK_LOOP -> {}
       case START_HOSTS ->
           hosts.stream().filter(each -> startable.remove(each.id())).forEach(Server::switchOn);
       case STOP_HOSTS -> hosts.forEach(Server::retire);

@@ -297,8 +297,12 @@ public final class Deployment<R> extends Cluster<Server<R>> {
     timeline.add(scheduler().now() / MILLI + " ms, host " + host + ": " + what + " " + detail);
   }
 
-  /** What the hosts that are up report, as it arrives over the wire. */
   Diagnosis diagnose() {
+    return Diagnosis.of(reports(), List.of());
+  }
+
+  /** What the hosts that are up report, as it arrives over the wire. */
+  List<HostReport> reports() {
     List<HostReport> reports = new ArrayList<>();
     for (Server<R> server : members()) {
       ShardProgram<?, R, ?> program = server.program();
@@ -310,7 +314,7 @@ public final class Deployment<R> extends Cluster<Server<R>> {
         throw new UncheckedIOException(e);
       }
     }
-    return Diagnosis.of(reports, List.of());
+    return reports;
   }
 
   void noteReplicas() {

@@ -322,7 +322,9 @@ public final class Simulate implements Callable<Integer> {
   }
 
   static BuiltIn builtIn(Profile profile, long seed) {
-    if (profile.name().equals("mixed") || profile.name().startsWith("dead-host")) {
+    if (profile.name().equals("mixed")
+        || profile.name().startsWith("dead-host")
+        || profile.name().startsWith("useless-voters")) {
       return BuiltIn.with(profile.faults().features(seed));
     }
     if (profile.name().equals("apply-overload")) {

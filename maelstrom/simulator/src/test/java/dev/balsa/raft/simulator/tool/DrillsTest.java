@@ -68,6 +68,8 @@ class DrillsTest {
         assertThat(result.marks()).contains(Excuse.OUTDATED_REPLAY.toString());
       }
     }
+    // This drill belongs to the profile useless-voters.
+    undrilled.removeAll(run(FaultKind.BLOCKED_LOOP, 1).marks());
     // A lost host returns in half of the seeds, with or without writes that the survivor lacks.
     for (long seed = 1; seed <= 20 && !undrilled.isEmpty(); seed++) {
       undrilled.removeAll(run(FaultKind.LOST_QUORUM, seed).marks());
