@@ -80,7 +80,7 @@ public final class TestCluster {
   }
 
   /** With options of its own. */
-  void start(long id, Consumer<NodeOptions.Builder> changes) {
+  public void start(long id, Consumer<NodeOptions.Builder> changes) {
     NodeOptions.Builder own = options.toBuilder();
     changes.accept(own);
     start(id, first, own.build());

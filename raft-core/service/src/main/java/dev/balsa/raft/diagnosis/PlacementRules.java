@@ -134,6 +134,16 @@ record PlacementRules(ServiceRules service, GroupView group) {
         : List.of();
   }
 
+  /** The hosts among these whose place no remaining host can take without a loss of zone safety. */
+  List<Long> neededForZones(Set<Long> gone, Zones zones) {
+    List<Long> voters = group.shard == null ? SpareRules.dueVoters(group) : group.shard.replicas();
+    List<Long> kept = voters.stream().filter(host -> !gone.contains(host)).toList();
+    boolean isSpread =
+        (group.shard != null && !group.shard.isLive())
+            || zones.keepsSafety(voters, withOtherHosts(kept, voters.size()));
+    return isSpread ? List.of() : voters.stream().filter(gone::contains).toList();
+  }
+
   void findUnfinishedWork(ShardReport row) {
     List<Long> target = List.of(row.target());
     if (row.target() != 0 && service.isDown(row.target()) && !row.isIn(Phase.CANCELLING)) {

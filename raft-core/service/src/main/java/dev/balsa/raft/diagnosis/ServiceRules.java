@@ -2,6 +2,7 @@
 package dev.balsa.raft.diagnosis;
 
 import dev.balsa.raft.diagnosis.Step.Action;
+import dev.balsa.raft.placement.Zones;
 import dev.balsa.raft.shard.Shards;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -220,11 +221,18 @@ final class ServiceRules {
     } else if (!down.isEmpty() && !isSharded()) {
       SpareRules spares = new SpareRules(this, all);
       List<Step> replace = spares.stepsToReplace(down);
-      add(ProblemKind.HOST_DOWN, down, spares.outlook(down), Action.START_HOSTS, replace);
+      add(ProblemKind.HOST_DOWN, down, spares.detail(down, replace), Action.START_HOSTS, replace);
     } else if (!down.isEmpty()) {
       List<Step> retire = new ArrayList<>();
-      all.forEach(group -> retire.addAll(new PlacementRules(this, group).stepsToLeave(down)));
-      if (!retire.isEmpty() || leavesTooFewHosts(all.get(0), down)) {
+      List<Long> neededForZones = new ArrayList<>();
+      Zones zones = ZoneRules.zonesOf(reports.values());
+      for (GroupView group : all) {
+        PlacementRules placement = new PlacementRules(this, group);
+        retire.addAll(placement.stepsToLeave(down));
+        neededForZones.addAll(placement.neededForZones(down, zones));
+      }
+      String where = ZoneRules.whereToAdd(zones, neededForZones);
+      if (!retire.isEmpty() || !where.isEmpty() || leavesTooFewHosts(all.get(0), down)) {
         // First, because a group that has shrunk is healthy, and does not grow again by itself.
         retire.add(0, new Step(Action.ADD_SHARD_HOSTS, List.of(), List.copyOf(down), 0, ""));
       }
@@ -234,7 +242,7 @@ final class ServiceRules {
         }
         retire.add(new Step(Action.REMOVE, List.of(), List.of(host), 0, ""));
       }
-      add(ProblemKind.HOST_DOWN, down, "", Action.START_HOSTS, retire);
+      add(ProblemKind.HOST_DOWN, down, where, Action.START_HOSTS, retire);
     }
   }
 
@@ -242,7 +250,7 @@ final class ServiceRules {
   private boolean leavesTooFewHosts(GroupView catalogGroup, Set<Long> down) {
     long left =
         hosts.stream().filter(id -> !down.contains(id) && !catalog.draining().contains(id)).count();
-    return left < Math.max(catalogGroup.voters.size(), PlacementRules.WANTED_VOTERS);
+    return left < Math.max(SpareRules.dueVoters(catalogGroup).size(), PlacementRules.WANTED_VOTERS);
   }
 
   private void findUnreachableHosts(List<GroupView> all) {

@@ -2,14 +2,18 @@
 package dev.balsa.raft.diagnosis;
 
 import dev.balsa.raft.diagnosis.Step.Action;
+import dev.balsa.raft.placement.Zones;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** Advises on the replacement of the hosts that are down, in a service without shards. */
 @NullMarked
@@ -64,21 +68,49 @@ record SpareRules(ServiceRules service, List<GroupView> groups) {
     return !group.voters.contains(host) && group.details(group.latest).promoting().contains(host);
   }
 
+  /** The voters, and the learners that get a vote without an operator, as after a repair. */
+  static List<Long> dueVoters(GroupView group) {
+    Stream<Long> owed = group.members().stream().filter(id -> awaitsPromotion(group, id));
+    return Stream.concat(group.voters.stream(), owed).toList();
+  }
+
+  /** The hosts that would vote if these were back. */
+  private Set<Long> votersWith(Set<Long> down) {
+    Set<Long> voters = new TreeSet<>(down.stream().filter(this::isMissed).toList());
+    groups.forEach(group -> voters.addAll(dueVoters(group)));
+    return voters;
+  }
+
+  /** The outlook for these hosts, and the zones in which these steps need new hosts. */
+  String detail(Set<Long> down, List<Step> steps) {
+    Zones zones = ZoneRules.zonesOf(service.reports.values());
+    Set<Long> voters = votersWith(down);
+    List<Long> neededForZones =
+        steps.stream()
+            .filter(step -> step.action() == Action.ADD_NEW_HOSTS)
+            .flatMap(step -> step.hosts().stream())
+            .filter(host -> !zones.keepsSafety(voters, without(voters, host)))
+            .toList();
+    return Stream.of(outlook(down), ZoneRules.whereToAdd(zones, neededForZones))
+        .filter(part -> !part.isEmpty())
+        .collect(Collectors.joining("; "));
+  }
+
   /** What to do if these hosts are gone for good. Learners that are there come before new hosts. */
   List<Step> stepsToReplace(Set<Long> down) {
     List<Step> steps = new ArrayList<>();
     List<Long> withoutSpare = new ArrayList<>();
     List<Long> spares = spares();
-    Map<Long, String> zones = Diagnosis.zones(service.reports.values());
+    Zones zones = ZoneRules.zonesOf(service.reports.values());
+    Set<Long> voters = votersWith(down);
     for (long host : down) {
       boolean isMissed = isMissed(host);
       Step remove = new Step(Action.REMOVE, List.of(), List.of(host), 0, "");
-      if (isMissed && !spares.isEmpty()) {
-        Long spare =
-            Collections.min(
-                spares,
-                Comparator.comparing(each -> !Objects.equals(zones.get(each), zones.get(host))));
+      Long spare = isMissed ? bestSpare(spares, zones, voters, host) : null;
+      if (spare != null) {
         spares.remove(spare);
+        voters.remove(host);
+        voters.add(spare);
         Step promote = groups.get(0).step(Action.PROMOTE, List.of(spare));
         // A learner that returned between the two steps would become a further voter.
         boolean isOwedVote = awaitsPromotion(groups.get(0), host);
@@ -94,6 +126,23 @@ record SpareRules(ServiceRules service, List<GroupView> groups) {
     }
     steps.add(0, new Step(Action.START_EMPTY, List.of(), List.copyOf(down), 0, ""));
     return steps;
+  }
+
+  /** Prefers the host's own zone. Null if each spare would cost the group zone safety. */
+  private static @Nullable Long bestSpare(
+      List<Long> spares, Zones zones, Set<Long> voters, long host) {
+    Map<Long, String> byHost = zones.byHost();
+    // If the host's successor votes already, its removal alone leaves a zone-safe group.
+    boolean isSafeWithout = zones.isSafe(without(voters, host));
+    return spares.stream()
+        .filter(to -> zones.keepsSafety(voters, Zones.moved(voters, host, to)))
+        .filter(to -> !isSafeWithout || zones.isSafe(Zones.moved(voters, host, to)))
+        .min(Comparator.comparing(to -> !Objects.equals(byHost.get(to), byHost.get(host))))
+        .orElse(null);
+  }
+
+  private static List<Long> without(Set<Long> voters, long host) {
+    return voters.stream().filter(id -> id != host).toList();
   }
 
   /** A removal concerns all groups of a host, so there are none unless the service has one. */

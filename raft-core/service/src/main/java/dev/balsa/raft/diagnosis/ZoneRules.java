@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
@@ -49,6 +50,16 @@ final class ZoneRules {
           .forEach(each -> byHost.put(each.host(), each.zone()));
     }
     return new Zones(byHost);
+  }
+
+  /** Says where the successors of these hosts must run; empty if they have no zone. */
+  static String whereToAdd(Zones zones, Collection<Long> hosts) {
+    return hosts.stream()
+        .flatMap(host -> Stream.ofNullable(zones.byHost().get(host)))
+        .distinct()
+        .sorted()
+        .map("to keep the voters spread, a new host belongs in zone %s"::formatted)
+        .collect(Collectors.joining("; "));
   }
 
   private void judge(GroupView group) {
