@@ -117,6 +117,7 @@ record PlacementRules(ServiceRules service, GroupView group) {
                 StorageRules.FOREIGN_READER)
             .containsAll(learner.findings().keySet())
         && learner.hasState()
+        && new FollowerRules(group).isReplicating(learner.host())
         && !BuildRules.runsOtherBuild(group, learner)
         && learner.members().equals(group.latest.members())
         && !group.details(group.latest).promoting().contains(learner.host());
