@@ -66,7 +66,11 @@ class LostHostAdviceTest {
 
       start(cluster, 4);
       cluster.await(first.addHost(4, "m4"));
-      for (Step step : Diagnosis.of(reports(cluster), List.of()).problems().get(0).alternatives()) {
+      cluster.run(Duration.ofSeconds(2));
+      var unused = hosts.get(4L).planRecovery(Shards.CATALOG_GROUP, 0);
+      List<Step> steps = Diagnosis.of(reports(cluster), List.of()).problems().get(0).alternatives();
+      assertThat(steps).map(Step::action).endsWith(Step.Action.REMOVE);
+      for (Step step : steps) {
         assertThat(step.action()).isIn(Step.Action.DRAIN, Step.Action.REMOVE);
         CompletableFuture<?> done =
             step.action() == Step.Action.DRAIN ? first.drain(3) : first.removeHost(3);
