@@ -250,7 +250,10 @@ final class ServiceRules {
   private boolean leavesTooFewHosts(GroupView catalogGroup, Set<Long> down) {
     long left =
         hosts.stream().filter(id -> !down.contains(id) && !catalog.draining().contains(id)).count();
-    return left < Math.max(SpareRules.dueVoters(catalogGroup).size(), PlacementRules.WANTED_VOTERS);
+    // The catalog passes on a vote that was given up for a repair only if the number is then odd.
+    int due = SpareRules.dueVoters(catalogGroup).size();
+    int voters = due % 2 == 1 ? due : catalogGroup.voters.size();
+    return left < Math.max(voters, PlacementRules.WANTED_VOTERS);
   }
 
   private void findUnreachableHosts(List<GroupView> all) {

@@ -71,12 +71,15 @@ final class HostSteps implements Dispatcher.Follower {
    * Removes a removed host, gives its vote to a learner, and grows a small catalog to three voters.
    */
   private MembershipChange withRoles(MembershipChange change, Membership members) {
+    long voters = members.members().stream().filter(each -> hasVote(members, each.id())).count();
+    // A vote that would only make the number even has been replaced by a resize, or adds nothing.
+    boolean needsOwedVote = voters <= MIN_VOTERS || voters % 2 == 1;
     for (long id : catalog.removed) {
       if (members.contains(id)) {
-        return (hasVote(members, id) ? withNewVoter(change, members, id) : change).remove(id);
+        boolean passesVote = members.isVoter(id) || (hasVote(members, id) && needsOwedVote);
+        return (passesVote ? withNewVoter(change, members, id) : change).remove(id);
       }
     }
-    long voters = members.members().stream().filter(each -> hasVote(members, each.id())).count();
     boolean grows =
         !catalog.hasPinnedVoters
             && voters < MIN_VOTERS

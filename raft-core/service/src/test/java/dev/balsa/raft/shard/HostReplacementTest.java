@@ -437,6 +437,20 @@ class HostReplacementTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"true, '[1, 2, 4]'", "false, '[1, 2, 4, 5, 6]'"})
+  void thatVoteIsPassedOnUnlessAResizeHasReplacedIt(boolean isResized, String expected) {
+    begin("------");
+    hosts.await(hosts.on(1).setCatalogVoters(isResized ? Hosts.FIRST : Set.of(1L, 2L, 3L, 4L, 5L)));
+    killHost3DuringItsRepair();
+    if (isResized) {
+      hosts.await(hosts.on(1).setCatalogVoters(Set.of(1L, 2L, 4L)));
+    }
+    hosts.await(hosts.on(1).removeHost(3));
+    hosts.run(3_000);
+    assertThat(cluster().voters()).hasToString(expected);
+  }
+
+  @ParameterizedTest
   @ValueSource(ints = {2, 3})
   void worksAtTheFeatureLevelsOfEarlierReleases(int level) {
     hosts.featureLevel = level;

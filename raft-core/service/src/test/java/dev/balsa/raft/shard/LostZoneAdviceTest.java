@@ -77,9 +77,9 @@ class LostZoneAdviceTest {
 
   @Test
   void aVoteThatIsGivenUpForARepairNeedsASuccessorToo() {
-    hosts.begin();
+    hosts.begin().admit(5);
     hosts.await(hosts.on(1).delete(Hosts.SHARD));
-    hosts.await(hosts.on(1).setCatalogVoters(Set.of(1L, 2L, 3L, 4L)));
+    hosts.await(hosts.on(1).setCatalogVoters(Set.of(1L, 2L, 3L, 4L, 5L)));
     hosts.crash(3);
     hosts.disks.put(3L, TestCluster.disk(3, 999));
     hosts.start(3);
