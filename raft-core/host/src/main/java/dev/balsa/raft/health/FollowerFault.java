@@ -12,6 +12,6 @@ public enum FollowerFault {
   /** It answers, but acknowledges none of the entries that it lacks. */
   STUCK,
 
-  /** It has been fetching a snapshot for long. That is a fault only if its fetches fail. */
+  /** It has been fetching a snapshot for long. That is a fault only if no bytes arrive. */
   FETCHING
 }

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param disk measures its host's disk, and may block
  * @param followerFaults by id, the members for which this leader lacks evidence of replication
  * @param isLoopIdle whether its event loop has begun no iteration for five election timeouts
+ * @param isFetchStalled whether it waits for the bytes of a snapshot, and none arrive
  */
 @NullMarked
 public record ReplicaNotes(
@@ -34,9 +35,10 @@ public record ReplicaNotes(
     String replacement,
     Supplier<DiskUse> disk,
     Map<Long, FollowerFault> followerFaults,
-    boolean isLoopIdle) {
+    boolean isLoopIdle,
+ boolean isFetchStalled) {
 
-  /** The form of earlier releases, without the followers and the loop. */
+  /** The form of earlier releases, without the last three components. */
   public ReplicaNotes(
       boolean hasGivenUpRestore,
       long timeLeadSeconds,
@@ -57,8 +59,7 @@ public record ReplicaNotes(
         outrunMembers,
         replacement,
         disk,
-        Map.of(),
-        false);
+        Map.of(), false, false);
   }
 
   /** The form of earlier releases, without warnings or a replacement. */

@@ -23,6 +23,7 @@ import org.jspecify.annotations.NullMarked;
 record FollowerRules(GroupView group) {
   private static final String FOLLOWER = "follower-";
   private static final String LOOP_BLOCKED = "loop-blocked";
+  private static final String FETCH_STALLED = "fetch-stalled";
 
   /** What a replica can find that does not explain why it stores nothing. */
   private static final Set<ProblemKind> UNRELATED =
@@ -34,6 +35,9 @@ record FollowerRules(GroupView group) {
     notes.followerFaults().forEach((id, fault) -> findings.put(FOLLOWER + id, fault.name()));
     if (notes.isLoopIdle()) {
       findings.put(LOOP_BLOCKED, "");
+    }
+    if (notes.isFetchStalled()) {
+      findings.put(FETCH_STALLED, "");
     }
     return findings;
   }
@@ -59,7 +63,7 @@ record FollowerRules(GroupView group) {
   }
 
   private boolean failsToFetch(ReplicaReport replica) {
-    return has(replica.host(), FollowerFault.FETCHING) && replica.has(ProblemKind.DISK_FAILING);
+    return has(replica.host(), FollowerFault.FETCHING) && replica.findings().containsKey(FETCH_STALLED);
   }
 
   /** The members that store nothing, and for which no other rule has a cause. */
@@ -78,6 +82,11 @@ record FollowerRules(GroupView group) {
             .anyMatch(replica::has);
   }
 
+  /** Whether the follower has no space for a snapshot, or the leader cannot supply one. */
+  private boolean hasStorageCause(ReplicaReport replica) {
+    return StorageRules.lacksSpace(replica) || group.latest.has(ProblemKind.DISK_FAILING);
+  }
+
   void findFaults() {
     List<Long> stopped = stopped();
     for (ReplicaReport replica : group.current) {
@@ -86,8 +95,8 @@ record FollowerRules(GroupView group) {
       if (stopped.contains(replica.host()) && isBlocked(replica)) {
         String detail = "the event loop of " + name + " is blocked";
         group.add(NOT_REPLICATING, host, detail, group.step(Action.UNBLOCK_LOOP, host));
-      } else if (stopped.contains(replica.host()) || failsToFetch(replica)) {
-        String what = failsToFetch(replica) ? "cannot fetch a snapshot" : "acknowledges no entries";
+      } else if (stopped.contains(replica.host()) || (failsToFetch(replica) && !hasStorageCause(replica))) {
+        String what = failsToFetch(replica) ? "its snapshot does not arrive" : "acknowledges no entries";
         String detail = name + " answers its leader, but " + what;
         group.add(NOT_REPLICATING, host, detail, group.step(Action.CHECK_PATH, host));
       } else if (has(replica.host(), FollowerFault.SILENT)

@@ -121,6 +121,10 @@ record StorageRules(ServiceRules service, GroupView group) {
     }
   }
 
+  static boolean lacksSpace(ReplicaReport replica) {
+    return replica.has(DISK_FULL) || replica.findings().containsKey(NO_SPACE);
+  }
+
   private static boolean failsAt(ReplicaReport replica, StorageFault.Step step) {
     return step.name().equals(replica.findings().get(FAILING_STEP));
   }

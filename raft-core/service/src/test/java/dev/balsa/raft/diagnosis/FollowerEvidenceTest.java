@@ -18,6 +18,7 @@ import dev.balsa.raft.node.Tally;
 import dev.balsa.raft.node.TestCluster;
 import dev.balsa.raft.node.TestMember;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -292,35 +293,60 @@ class FollowerEvidenceTest {
     assertThat(sick.status().last().index()).isLessThan(leader.status().last().index() - 20);
   }
 
-  private void startTransfer(Runnable fault) {
-    start(3, 1, options -> options.snapshotEvery(4).trailingEntries(0));
+  private void startWithShortLog() {
+    start(3, 1, options -> options.snapshotEvery(4).trailingEntries(0).snapshotEveryBytes(20_000).trailingBytes(5_000));
+  }
+
+  private void returnBehindTheLog() {
+    startWithShortLog();
     cluster.crash(sick.id);
     cluster.tick(10 * TIMEOUT);
-    for (int i = 0; i < 10; i++) {
-      write("missed");
+    for (int i = 0; i < 20; i++) {
+      write(LARGE);
     }
     cluster.start(sick.id);
-    fault.run();
-    cluster.tickUntil(() -> sick.host.metrics().snapshotFetches.value() > 0);
-    cluster.tick(TIMEOUT);
   }
 
   @Test
   void longSnapshotTransferCounts() {
-    startTransfer(() -> leader.transport.stallFetches());
-    for (int i = 0; i < 80; i++) {
-      cluster.tick(TIMEOUT);
-      assertHealthy(1);
-    }
-    assertThat(gauge(leader.host, "groups_lagging_members")).isZero();
+    returnBehindTheLog();
+    List<Integer> tolerated = new ArrayList<>();
+    List<Problem> found = new ArrayList<>();
+    sick.transport.afterEachChunk(
+        () -> {
+          cluster.tick(5 * TIMEOUT);
+          tolerated.add(Diagnosis.toleratedFailures(reports()));
+          found.addAll(problems());
+        });
+    cluster.tickUntil(() -> sick.status().last().equals(leader.status().last()));
+    assertThat(tolerated).hasSizeGreaterThan(15).containsOnly(1);
+    assertThat(found).isEmpty();
   }
 
   @Test
-  void transferThatKeepsFailingDoesNotCount() {
-    startTransfer(() -> sick.transport.corruptFetches(true));
-    cluster.tick(25 * TIMEOUT);
-    assertThat(problems()).map(problem -> problem.next().action()).contains(Action.CHECK_PATH);
-    assertThat(Diagnosis.toleratedFailures(reports())).isZero();
+  void transferWithoutProgressDoesNotCount() {
+    returnBehindTheLog();
+    leader.transport.stallFetches();
+    cluster.tick(15 * TIMEOUT);
+    assertHealthy(1);
+    cluster.tick(10 * TIMEOUT);
+    assertThat(assertReported(NOT_REPLICATING, Action.CHECK_PATH, 0).detail())
+        .endsWith("its snapshot does not arrive");
+  }
+
+  @Test
+  void offerOfASnapshotDoesNotMakeAStuckVoterCount() {
+    startWithShortLog();
+    drop(message -> message.to() == sick.id && isLarge(message));
+    leader.transport.stallFetches();
+    write(LARGE);
+    cluster.tick(22 * TIMEOUT);
+    for (int i = 0; i < 20 * TIMEOUT; i++) {
+      leader.machine().commands().clear(); // A small state lets the leader compact sooner.
+      write(LARGE);
+      assertReported(NOT_REPLICATING, Action.CHECK_PATH, 0);
+    }
+    assertThat(sick.host.metrics().snapshotFetches.value()).isPositive();
   }
 
   @Test

@@ -134,6 +134,8 @@ public final class HostContext {
   public final int maxFeatureLevel;
 
   public final TransferRate checkpointRate;
+
+  public final FetchWatch fetchWatch;
   public final TransferSpace checkpointSpace = new TransferSpace();
 
   public final DatabaseDisk databaseDisk;
@@ -157,6 +159,7 @@ public final class HostContext {
     this.databaseDisk = new DatabaseDisk(clock::nanoTime);
     this.migrationPause = new MigrationPause(clock, options.requestTimeout());
     this.checkpointRate = new TransferRate(clock, options);
+    this.fetchWatch = new FetchWatch(clock, options);
     this.clock = clock;
     this.storage = storage;
     this.transport = transport;

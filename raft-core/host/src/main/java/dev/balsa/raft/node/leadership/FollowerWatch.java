@@ -50,8 +50,8 @@ public final class FollowerWatch implements GroupPart {
     /** The first sample at which it answered and lacked entries, since it last stored any. */
     long waitingSince = NEVER;
 
-    /** Whether it was offered a snapshot while it answered, and has stored nothing since then. */
-    boolean isFetching;
+    /** The first sample at which it answered and needed a snapshot, since it last stored any. */
+    long fetchingSince = NEVER;
 
     @Nullable FollowerFault fault;
   }
@@ -149,7 +149,7 @@ public final class FollowerWatch implements GroupPart {
       return FollowerFault.STUCK;
     }
     // A transfer can fill the link, and delay the heartbeats.
-    int limit = follower.isFetching ? STUCK_TIMEOUTS : SILENT_TIMEOUTS;
+    int limit = follower.fetchingSince == NEVER ? SILENT_TIMEOUTS : STUCK_TIMEOUTS;
     if (hasLasted(follower.silentSince, limit)) {
       return FollowerFault.SILENT;
     }
@@ -167,16 +167,18 @@ public final class FollowerWatch implements GroupPart {
     if (peer.match() != follower.match || peer.match() >= sent || peer.storageFull()) {
       follower.match = peer.match();
       follower.waitingSince = NEVER;
-      follower.isFetching = peer.pendingSnapshot() > 0;
+      follower.fetchingSince = peer.pendingSnapshot() > 0 ? group.ticks() : NEVER;
       return null;
     }
     follower.waitingSince = Math.min(follower.waitingSince, group.ticks());
     // An empty peer may have to wait until this leader has taken its first snapshot.
-    follower.isFetching |=
-        peer.pendingSnapshot() > 0
-            || (peer.next() == 1 && status.snapshotIndex() == 0 && core.isSnapshotNeeded());
+    if (peer.pendingSnapshot() > 0
+        || (peer.next() == 1 && status.snapshotIndex() == 0 && core.isSnapshotNeeded())) {
+      follower.fetchingSince = Math.min(follower.fetchingSince, group.ticks());
+    }
     boolean isOverdue = hasLasted(follower.waitingSince, STUCK_TIMEOUTS);
-    if (follower.isFetching) {
+    // An offer is no progress. A stuck follower stays so until it can know whether bytes arrive.
+    if (hasLasted(follower.fetchingSince, follower.fault == FollowerFault.STUCK ? SILENT_TIMEOUTS : 0)) {
       return isOverdue ? FollowerFault.FETCHING : null;
     }
     // An answer alone does not end a silence: it may be all that gets through a new connection.
