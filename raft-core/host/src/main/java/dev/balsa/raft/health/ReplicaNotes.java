@@ -36,7 +36,7 @@ public record ReplicaNotes(
     Supplier<DiskUse> disk,
     Map<Long, FollowerFault> followerFaults,
     boolean isLoopIdle,
- boolean isFetchStalled) {
+    boolean isFetchStalled) {
 
   /** The form of earlier releases, without the last three components. */
   public ReplicaNotes(
@@ -59,7 +59,9 @@ public record ReplicaNotes(
         outrunMembers,
         replacement,
         disk,
-        Map.of(), false, false);
+        Map.of(),
+        false,
+        false);
   }
 
   /** The form of earlier releases, without warnings or a replacement. */

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
@@ -295,6 +296,11 @@ public final class MemoryTransport implements Transport {
   /** From now on this member goes silent in the middle of each snapshot that it sends. */
   public void stallFetches() {
     stallsFetches = true;
+  }
+
+  /** The receiver of this member's fetch that {@link #stallFetches} holds, for a test to feed. */
+  public SnapshotReceiver stalledFetch(long group) {
+    return Objects.requireNonNull(stalled.get(group), "no fetch is stalled");
   }
 
   /** Runs {@code action} after each chunk that this member fetches. */

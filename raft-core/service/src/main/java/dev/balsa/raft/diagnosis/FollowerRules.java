@@ -10,7 +10,6 @@ import dev.balsa.raft.health.ReplicaNotes;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
@@ -26,9 +25,13 @@ record FollowerRules(GroupView group) {
   private static final String FETCH_STALLED = "fetch-stalled";
 
   /** What a replica can find that does not explain why it stores nothing. */
-  private static final Set<ProblemKind> UNRELATED =
+  private static final EnumSet<ProblemKind> UNRELATED =
       EnumSet.of(
-          ProblemKind.NO_LEADER, ProblemKind.SESSION_TABLE_FULL, ProblemKind.STATE_UNENCODABLE);
+          ProblemKind.NO_LEADER,
+          ProblemKind.NOT_ADMITTED,
+          ProblemKind.REPAIRING,
+          ProblemKind.SESSION_TABLE_FULL,
+          ProblemKind.STATE_UNENCODABLE);
 
   static Map<String, String> findingsOf(ReplicaNotes notes) {
     Map<String, String> findings = new TreeMap<>();
@@ -54,62 +57,85 @@ record FollowerRules(GroupView group) {
         && (replica == null || !(isBlocked(replica) || failsToFetch(replica)));
   }
 
-  /** A loop may also be idle for lack of work, but not while it leads or is sent heartbeats. */
+  /**
+   * A loop may also be idle for lack of work, but not while it is sent heartbeats, or runs the
+   * timers of a voter that has peers and knows a leader.
+   */
   boolean isBlocked(ReplicaReport replica) {
+    boolean hasTimers =
+        group.voters.contains(replica.host())
+            && group.members().size() > 1
+            && replica.isIntact()
+            && !replica.has(ProblemKind.NO_LEADER);
     return replica.findings().containsKey(LOOP_BLOCKED)
-        && (replica.equals(group.latest)
-            ? replica.leads() && group.members().size() > 1
-            : has(replica.host(), FollowerFault.SILENT));
+        && (hasTimers || has(replica.host(), FollowerFault.SILENT));
   }
 
   private boolean failsToFetch(ReplicaReport replica) {
-    return has(replica.host(), FollowerFault.FETCHING) && replica.findings().containsKey(FETCH_STALLED);
+    return has(replica.host(), FollowerFault.FETCHING)
+        && replica.findings().containsKey(FETCH_STALLED);
   }
 
-  /** The members that store nothing, and for which no other rule has a cause. */
-  List<Long> stopped() {
-    return group.hosts(
-        each -> (isBlocked(each) || has(each.host(), FollowerFault.STUCK)) && !hasOtherCause(each));
+  /** Whether the member stores nothing, and no other rule has a cause for that. */
+  boolean hasStopped(ReplicaReport replica) {
+    if (failsToFetch(replica)) {
+      // Its failed fetches also show as disk-failing, so that is no other cause.
+      return !StorageRules.lacksSpace(replica) && !group.latest.has(ProblemKind.DISK_FAILING);
+    }
+    return (isBlocked(replica) || has(replica.host(), FollowerFault.STUCK))
+        && !hasOtherCause(replica);
   }
 
   private boolean hasOtherCause(ReplicaReport replica) {
     return replica.isOff()
-        || group.isEmptied(replica.host())
-        || EnumSet.allOf(ProblemKind.class).stream()
-            .filter(kind -> !UNRELATED.contains(kind))
-            // A repair is only a notice, and does not end on a blocked loop.
-            .filter(kind -> kind != ProblemKind.REPAIRING || !isBlocked(replica))
-            .anyMatch(replica::has);
-  }
-
-  /** Whether the follower has no space for a snapshot, or the leader cannot supply one. */
-  private boolean hasStorageCause(ReplicaReport replica) {
-    return StorageRules.lacksSpace(replica) || group.latest.has(ProblemKind.DISK_FAILING);
+        || group.hasOtherDirectory(replica)
+        || EnumSet.complementOf(UNRELATED).stream().anyMatch(replica::has);
   }
 
   void findFaults() {
-    List<Long> stopped = stopped();
     for (ReplicaReport replica : group.current) {
-      List<Long> host = List.of(replica.host());
-      String name = Step.named("host", host);
-      if (stopped.contains(replica.host()) && isBlocked(replica)) {
-        String detail = "the event loop of " + name + " is blocked";
-        group.add(NOT_REPLICATING, host, detail, group.step(Action.UNBLOCK_LOOP, host));
-      } else if (stopped.contains(replica.host()) || (failsToFetch(replica) && !hasStorageCause(replica))) {
-        String what = failsToFetch(replica) ? "its snapshot does not arrive" : "acknowledges no entries";
-        String detail = name + " answers its leader, but " + what;
-        group.add(NOT_REPLICATING, host, detail, group.step(Action.CHECK_PATH, host));
+      if (hasStopped(replica)) {
+        addStopped(replica);
       } else if (has(replica.host(), FollowerFault.SILENT)
           && !hasOtherCause(replica)
           && !group.cutOff().contains(replica.host())) {
-        // A follower of an older release does not report a blocked loop.
-        group.add(
-            HOST_UNREACHABLE,
-            host,
-            name + " runs, but its answers do not reach its leader",
-            group.step(Action.CONNECT_HOSTS, host),
-            group.step(Action.UNBLOCK_LOOP, host));
+        addSilent(replica);
       }
+    }
+  }
+
+  private void addStopped(ReplicaReport replica) {
+    List<Long> host = List.of(replica.host());
+    String name = Step.named("host", host);
+    if (isBlocked(replica)) {
+      String detail = "the event loop of " + name + " is blocked";
+      group.add(NOT_REPLICATING, host, detail, group.step(Action.UNBLOCK_LOOP, host));
+    } else {
+      String what =
+          failsToFetch(replica) ? "its snapshot does not arrive" : "acknowledges no entries";
+      String detail = name + " answers its leader, but " + what;
+      group.add(NOT_REPLICATING, host, detail, group.step(Action.CHECK_PATH, host));
+    }
+  }
+
+  private void addSilent(ReplicaReport replica) {
+    List<Long> host = List.of(replica.host());
+    String name = Step.named("host", host);
+    if (group.latest.unheard().contains(replica.host())) {
+      // A follower of an older release does not report a blocked loop.
+      group.add(
+          HOST_UNREACHABLE,
+          host,
+          name + " runs, but its answers do not reach its leader",
+          group.step(Action.CONNECT_HOSTS, host),
+          group.step(Action.UNBLOCK_LOOP, host));
+    } else {
+      group.add(
+          NOT_REPLICATING,
+          host,
+          name + " answers again, but has stored nothing yet",
+          group.step(Action.WAIT, host),
+          group.step(Action.CHECK_PATH, host));
     }
   }
 }

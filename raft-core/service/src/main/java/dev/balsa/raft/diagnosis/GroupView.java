@@ -268,7 +268,7 @@ final class GroupView {
   }
 
   /** Whether the replica is known to run on another directory than the one that is the member. */
-  private boolean hasOtherDirectory(ReplicaReport replica) {
+  boolean hasOtherDirectory(ReplicaReport replica) {
     long own = replica.incarnation();
     long bound = latest.members().getOrDefault(replica.host(), 0L);
     return own != 0 && own != PartialReport.UNKNOWN_INCARNATION && bound != 0 && bound != own;

@@ -101,7 +101,7 @@ record OutageRules(ServiceRules service, GroupView group) {
         || replica.has(REPLICA_FAILED)
         || replica.has(DISK_FULL)
         || new StorageRules(service, group).lacksLog(replica)
-        || new FollowerRules(group).stopped().contains(host)
+        || new FollowerRules(group).hasStopped(replica)
         || details.isDiskStalled();
   }
 }

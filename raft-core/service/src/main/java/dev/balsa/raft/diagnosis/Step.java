@@ -35,7 +35,8 @@ public record Step(Action action, List<Long> groups, List<Long> hosts, long numb
     CONNECT_HOSTS("check the network, addresses and certificates of %s"),
     CHECK_PATH(
         "check that large packets reach %s from the other hosts (MTU, tunnels, firewalls), and then the disk there"),
-    UNBLOCK_LOOP("take a thread dump of %s, and restart it if an event loop is blocked"),
+    UNBLOCK_LOOP(
+        "take a thread dump of %s, and restart it if an event loop is blocked outside the state machine and the storage"),
     MOUNT_DATA("restart %s on the latest data directories; check that the volumes are mounted"),
     EMPTY_HOSTS("stop %s, move the data directories away, and start empty with join"),
     START_EMPTY("if only the disks are lost, start %s empty with join, and skip the rest"),

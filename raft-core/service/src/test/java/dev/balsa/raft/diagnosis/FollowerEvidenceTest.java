@@ -17,8 +17,8 @@ import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.Tally;
 import dev.balsa.raft.node.TestCluster;
 import dev.balsa.raft.node.TestMember;
+import java.io.IOException;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -132,8 +132,9 @@ class FollowerEvidenceTest {
     start(3);
     cluster.all().forEach(member -> member.held.add("loop"));
     cluster.tick(12 * TIMEOUT);
-    sick = leader;
-    assertReported(NOT_REPLICATING, Action.UNBLOCK_LOOP, 0);
+    assertThat(problems()).map(Problem::kind).containsExactly(NO_QUORUM, NOT_REPLICATING);
+    assertThat(problems().get(1).hosts()).hasSize(3);
+    assertThat(Diagnosis.toleratedFailures(reports())).isZero();
   }
 
   @Test
@@ -294,7 +295,15 @@ class FollowerEvidenceTest {
   }
 
   private void startWithShortLog() {
-    start(3, 1, options -> options.snapshotEvery(4).trailingEntries(0).snapshotEveryBytes(20_000).trailingBytes(5_000));
+    start(
+        3,
+        1,
+        options ->
+            options
+                .snapshotEvery(4)
+                .trailingEntries(0)
+                .snapshotEveryBytes(20_000)
+                .trailingBytes(5_000));
   }
 
   private void returnBehindTheLog() {
@@ -308,19 +317,58 @@ class FollowerEvidenceTest {
   }
 
   @Test
-  void longSnapshotTransferCounts() {
+  void longSnapshotTransferCountsWhileBytesArrive() throws IOException {
     returnBehindTheLog();
-    List<Integer> tolerated = new ArrayList<>();
-    List<Problem> found = new ArrayList<>();
-    sick.transport.afterEachChunk(
-        () -> {
-          cluster.tick(5 * TIMEOUT);
-          tolerated.add(Diagnosis.toleratedFailures(reports()));
-          found.addAll(problems());
-        });
-    cluster.tickUntil(() -> sick.status().last().equals(leader.status().last()));
-    assertThat(tolerated).hasSizeGreaterThan(15).containsOnly(1);
-    assertThat(found).isEmpty();
+    leader.transport.stallFetches();
+    cluster.tick(2 * TIMEOUT);
+    try (var sink = sick.transport.stalledFetch(1).begin(1 << 20, 1)) {
+      for (int i = 0; i < 20; i++) {
+        sink.write(new byte[4096]);
+        cluster.tick(5 * TIMEOUT);
+        assertHealthy(1);
+      }
+      assertThat(leader.status().progress()).anyMatch(peer -> peer.pendingSnapshot() > 0);
+      cluster.tick(16 * TIMEOUT);
+      assertReported(NOT_REPLICATING, Action.CHECK_PATH, 0);
+    }
+  }
+
+  @Test
+  void blockedFollowersAreNamedAlthoughTheLeaderHasSteppedDown() {
+    start(3);
+    cluster.all().stream().filter(each -> each != leader).forEach(each -> each.held.add("loop"));
+    cluster.tick(12 * TIMEOUT);
+    assertThat(problems()).map(Problem::kind).containsExactly(NO_QUORUM, NOT_REPLICATING);
+    assertThat(problems().get(0).next().action()).isEqualTo(Action.UNBLOCK_LOOP);
+    assertThat(problems().get(1).hosts()).hasSize(2).doesNotContain(leader.id);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void spareThatHasNeverReplicatedIsReported(boolean isMute) {
+    start(3);
+    write(LARGE);
+    drop(message -> isMute ? message.from() == 4 : message.to() == 4 && isLarge(message));
+    sick = cluster.join(4);
+    cluster.tickUntilDone(
+        leader.node().changeMembership(MembershipChange.none().addLearner(Member.of(4, "m4"))));
+    cluster.tick(30 * TIMEOUT);
+    assertReported(
+        isMute ? HOST_UNREACHABLE : NOT_REPLICATING,
+        isMute ? Action.CONNECT_HOSTS : Action.CHECK_PATH,
+        1);
+  }
+
+  @Test
+  void returningVoterDoesNotCountBeforeItsFirstAppend() {
+    start(3);
+    cluster.crash(sick.id);
+    write(LARGE);
+    cluster.tick(30 * TIMEOUT);
+    drop(message -> message.to() == sick.id && isLarge(message));
+    cluster.start(sick.id);
+    cluster.tick(2 * TIMEOUT);
+    assertReported(NOT_REPLICATING, Action.WAIT, 0);
   }
 
   @Test

@@ -96,7 +96,9 @@ public final class CheckpointFetch {
   public void start(Transport.SnapshotReceiver ordinary) {
     if (!maybeGiveUp()) {
       context.transport.fetchCheckpoint(
-          request(offer.snapshot()), 0, context.fetchWatch.watch(group.id(), new ManifestReceiver(ordinary)));
+          request(offer.snapshot()),
+          0,
+          context.fetchWatch.watch(group.id(), new ManifestReceiver(ordinary)));
     }
   }
 
@@ -351,7 +353,9 @@ public final class CheckpointFetch {
             }
           };
       context.transport.fetchCheckpoint(
-          request(snapshot), range.end(), context.fetchWatch.watch(group.id(), group.health().transfers().fence(receiver)));
+          request(snapshot),
+          range.end(),
+          context.fetchWatch.watch(group.id(), group.health().transfers().fence(receiver)));
     }
 
     private void onRangeEnded(@Nullable Throwable failure) {

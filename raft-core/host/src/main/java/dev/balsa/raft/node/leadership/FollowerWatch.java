@@ -32,7 +32,7 @@ public final class FollowerWatch implements GroupPart {
   /** In election timeouts, as are the next two. A GC pause or a reconnection is shorter. */
   public static final int SILENT_TIMEOUTS = 5;
 
-  /** With the default options, an append of 1 MiB crosses a link of 53 kB/s in this time. */
+  /** Long, so that a slow link or disk raises no alarm, yet a report comes within 30 timeouts. */
   private static final int STUCK_TIMEOUTS = 20;
 
   /**
@@ -178,7 +178,8 @@ public final class FollowerWatch implements GroupPart {
     }
     boolean isOverdue = hasLasted(follower.waitingSince, STUCK_TIMEOUTS);
     // An offer is no progress. A stuck follower stays so until it can know whether bytes arrive.
-    if (hasLasted(follower.fetchingSince, follower.fault == FollowerFault.STUCK ? SILENT_TIMEOUTS : 0)) {
+    if (hasLasted(
+        follower.fetchingSince, follower.fault == FollowerFault.STUCK ? SILENT_TIMEOUTS : 0)) {
       return isOverdue ? FollowerFault.FETCHING : null;
     }
     // An answer alone does not end a silence: it may be all that gets through a new connection.
@@ -191,7 +192,18 @@ public final class FollowerWatch implements GroupPart {
 
   private void maybeWarn(
       Status status, Status.PeerProgress peer, Follower follower, FollowerFault fault) {
-    if (fault != follower.fault && fault != FollowerFault.FETCHING && mayWarn.getAsBoolean()) {
+    if (fault == follower.fault || !mayWarn.getAsBoolean()) {
+      return;
+    }
+    if (fault == FollowerFault.FETCHING) {
+      // Only the follower knows whether the transfer is long or stalled.
+      LOG.info(
+          "member {}: group {}: member {} has needed a snapshot for {} election timeouts; 'balsa-admin status' reports it if no bytes arrive",
+          MemberId.text(status.self().id()),
+          group.id(),
+          MemberId.text(peer.id()),
+          STUCK_TIMEOUTS);
+    } else {
       LOG.warn(
           "member {}: group {}: member {} is not replicating, at index {} of {}: {}",
           MemberId.text(status.self().id()),

@@ -205,7 +205,8 @@ final class SnapshotFetcher {
     receiver = group.health().transfers().fence(receiver);
     if (durable == null) {
       context.transport.fetchSnapshot(
-          new Transport.SnapshotRequest(group.id(), fetch.from(), fetch.snapshot().id()), context.fetchWatch.watch(group.id(), receiver));
+          new Transport.SnapshotRequest(group.id(), fetch.from(), fetch.snapshot().id()),
+          context.fetchWatch.watch(group.id(), receiver));
     } else {
       // A complete checkpoint that a crash or a leader change kept from the core is reused.
       long needed = Math.min(latest, Math.max(delivered, core.status().snapshotIndex()));
