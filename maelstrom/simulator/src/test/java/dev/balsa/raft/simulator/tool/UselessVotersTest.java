@@ -30,6 +30,8 @@ class UselessVotersTest {
     "useless-voters, 1, one-way-cut, true, USELESS_IN_CATALOG",
     "useless-voters, 40, large-frame-loss, false, USELESS_WHILE_IDLE",
     "useless-voters-5, 3, blocked-loop, false, USELESS_WHILE_IDLE",
+    // The leader compacts its log, and the transfer of its snapshot stalls.
+    "useless-voters-5, 2, large-frame-loss, false, USELESS_UNDER_LOAD",
   })
   void statusDoesNotCountAVoterThatCannotHelp(
       String profile, long seed, String fault, boolean hasShards, Situation situation) {
