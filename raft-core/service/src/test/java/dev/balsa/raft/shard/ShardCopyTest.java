@@ -307,6 +307,8 @@ class ShardCopyTest {
         .running
         .keySet()
         .forEach(id -> hosts.monotonicErrors.merge(id, minutes * 60_000, Long::sum));
+    // Event loops that have not run for minutes would rightly be reported as blocked.
+    hosts.run(200);
   }
 
   @Test
