@@ -38,7 +38,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PortOutcomesTest extends RemoteFixture {
   private static List<String> notices(TestCluster.Host host) {
     return Diagnosis.notices(
-        List.of(host.shards == null ? HostReport.of(host.node) : HostReport.of(host.shards)));
+            List.of(host.shards == null ? HostReport.of(host.node) : HostReport.of(host.shards)))
+        .stream()
+        // The fixture's machine supports a version to which these tests never raise it.
+        .filter(notice -> !notice.contains("#raise-pending"))
+        .toList();
   }
 
   @ParameterizedTest
