@@ -124,6 +124,9 @@ final class ReportText {
   }
 
   private void addMissingFaults() {
+    if (!report.withheld().isEmpty()) {
+      add("Faults were withheld; withheld() lists the reasons (%d)", report.withheld().size());
+    }
     int pairs = report.pairsThatNeverMet().values().stream().mapToInt(List::size).sum();
     if (pairs > 0) {
       add("%d pairs of a feature and a fault never met", pairs);

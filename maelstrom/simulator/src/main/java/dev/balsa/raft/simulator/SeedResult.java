@@ -39,6 +39,8 @@ import java.util.TreeSet;
  * @param picture a page that shows what in the clients' history is wrong; null if there is none
  * @param lastEvents the last events, a line each
  * @param uncheckedRejections see {@link SimulationReport#uncheckedRejections}
+ * @param withheld how many faults were not injected, by reason; see {@link
+ *     SimulationReport#withheld}
  */
 public record SeedResult(
     long seed,
@@ -57,7 +59,49 @@ public record SeedResult(
     List<String> strikes,
     String picture,
     String lastEvents,
-    long uncheckedRejections) {
+    long uncheckedRejections,
+    SortedMap<String, Long> withheld) {
+
+  /** A result without withheld faults. */
+  public SeedResult(
+      long seed,
+      String violation,
+      String traceHash,
+      long events,
+      long virtualNanos,
+      long acknowledged,
+      long reads,
+      long refused,
+      long unknown,
+      long leaders,
+      long crashes,
+      SortedMap<String, Long> faults,
+      SortedSet<String> marks,
+      List<String> strikes,
+      String picture,
+      String lastEvents,
+      long uncheckedRejections) {
+    this(
+        seed,
+        violation,
+        traceHash,
+        events,
+        virtualNanos,
+        acknowledged,
+        reads,
+        refused,
+        unknown,
+        leaders,
+        crashes,
+        faults,
+        marks,
+        strikes,
+        picture,
+        lastEvents,
+        uncheckedRejections,
+        new TreeMap<>());
+  }
+
   /** A result without unchecked rejections. */
   public SeedResult(
       long seed,
@@ -100,6 +144,7 @@ public record SeedResult(
     faults = Collections.unmodifiableSortedMap(new TreeMap<>(faults));
     marks = Collections.unmodifiableSortedSet(new TreeSet<>(marks));
     strikes = List.copyOf(strikes);
+    withheld = Collections.unmodifiableSortedMap(new TreeMap<>(withheld));
   }
 
   /** What a run must bring about to count. */
@@ -111,6 +156,7 @@ public record SeedResult(
       long seed, Cluster<?> world, Faults faults, Nemesis nemesis, Judgement judgement) {
     Figures figures = world.figures();
     var violation = world.verdict().violation();
+    ProfileBudgets.count(world, faults, nemesis);
     SortedSet<String> marks = world.marks().reached();
     nemesis.withoutEffect(faults.enabled()).forEach(kind -> marks.add(Marks.NO_EFFECT + kind));
     for (FaultKind kind : nemesis.begun().keySet()) {
@@ -151,7 +197,8 @@ public record SeedResult(
         nemesis.strikes().stream().map(Strike::toString).toList(),
         judgement.picture(),
         world.trace().last(violation == null ? 0 : KEPT_LINES),
-        judgement.uncheckedRejections());
+        judgement.uncheckedRejections(),
+        world.marks().withheld());
   }
 
   /** Programs look the faults of a sharded run up by these names too. */
@@ -208,7 +255,8 @@ public record SeedResult(
         strikes,
         picture,
         violation == null ? lastEvents : timeline + "\n\n" + lastEvents,
-        uncheckedRejections);
+        uncheckedRejections,
+        withheld);
   }
 
   private static SortedMap<String, Long> faults(Nemesis nemesis) {

@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator;
 
 import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.Marks;
+import dev.balsa.raft.simulator.coverage.Withheld;
 import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.nemesis.FaultKind;
 import dev.balsa.raft.simulator.search.OutcomeCounts;
@@ -184,11 +185,23 @@ public record SimulationReport(
    * that the manual names. A seed can have several.
    */
   public SortedMap<String, Long> excused() {
+    return reasons(Excuse.PREFIX);
+  }
+
+  /**
+   * In how many seeds a fault was not injected, or replaced by a milder one, by reason. The manual
+   * explains each reason, and {@link SeedResult#withheld} has the number of faults.
+   */
+  public SortedMap<String, Long> withheld() {
+    return reasons(Withheld.PREFIX);
+  }
+
+  private SortedMap<String, Long> reasons(String prefix) {
     SortedMap<String, Long> reasons = new TreeMap<>();
     marks.forEach(
         (mark, count) -> {
-          if (mark.startsWith(Excuse.PREFIX)) {
-            reasons.put(mark.substring(Excuse.PREFIX.length()), count);
+          if (mark.startsWith(prefix)) {
+            reasons.put(mark.substring(prefix.length()), count);
           }
         });
     return Collections.unmodifiableSortedMap(reasons);
@@ -267,7 +280,10 @@ public record SimulationReport(
         onTimeCalls);
   }
 
-  SimulationReport with(OutcomeCounts counts, List<String> newWarnings) {
+  /** With what a typed simulation adds. The excuses apply to all of its seeds. */
+  SimulationReport with(OutcomeCounts counts, List<String> newWarnings, List<Excuse> excuses) {
+    SortedMap<String, Long> reached = new TreeMap<>(marks);
+    excuses.forEach(excuse -> reached.put(excuse.toString(), seeds));
     return new SimulationReport(
         seeds,
         vacuous,
@@ -280,7 +296,7 @@ public record SimulationReport(
         leaders,
         crashes,
         faults,
-        marks,
+        reached,
         uncheckedRejections,
         counts.byType(),
         newWarnings,

@@ -7,6 +7,7 @@ import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.service.TypedStateMachine;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.cluster.Rollout;
+import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.derive.DerivedGenerator;
 import dev.balsa.raft.simulator.derive.Replacements;
 import dev.balsa.raft.simulator.lint.CallScan;
@@ -600,7 +601,8 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
     } finally {
       warnings.print();
     }
-    return report.with(outcomes, warnings.drain());
+    return report.with(
+        outcomes, warnings.drain(), keptVersion > 0 ? List.of(Excuse.KEPT_JAR) : List.of());
   }
 
   /** Runs after the test's own calls, which take precedence. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.Situation;
+import dev.balsa.raft.simulator.coverage.Withheld;
 import dev.balsa.raft.simulator.tool.BuiltIn;
 import dev.balsa.raft.simulator.tool.TallyService;
 import java.time.Duration;
@@ -88,7 +89,11 @@ class TornWritesTest {
 
   @Test
   void withoutRepairTheReorderingIsWithheldFromAQuorum() {
-    Set<String> reached = reach(oneGroup(3, Faults.tornPowerCuts()), Situation.REORDERING_WITHHELD);
+    Set<String> reached =
+        reach(
+            oneGroup(3, Faults.tornPowerCuts()),
+            Situation.REORDERING_WITHHELD,
+            Withheld.REORDERING);
     assertThat(reached).doesNotContain(Situation.TORN_DROPPED.toString());
   }
 }

@@ -13,6 +13,7 @@ import dev.balsa.raft.simulator.check.Configurations;
 import dev.balsa.raft.simulator.check.NodeView;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Quorums;
+import dev.balsa.raft.simulator.coverage.Withheld;
 import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.simulator.time.Trace;
@@ -165,6 +166,11 @@ public final class Operator<R> {
 
   /** Whether these members are a quorum of whatever may have to decide from now on. */
   public boolean canGoOn(LongPredicate members) {
+    return keepsQuorums(members) && world.oracle().dataSurvives(members, this::staysVoter);
+  }
+
+  /** The same, whether or not they have all data. */
+  public boolean keepsQuorums(LongPredicate members) {
     boolean canGoOn = keepsQuorum(configurations().committed(), members);
     for (Membership next : configurations().uncommitted()) {
       canGoOn &= keepsQuorum(next, members);
@@ -172,7 +178,7 @@ public final class Operator<R> {
     for (Request request : requests) {
       canGoOn &= hasMajority(request.plan, members);
     }
-    return canGoOn && world.oracle().dataSurvives(members, this::staysVoter);
+    return canGoOn;
   }
 
   /** Whether this member votes in whatever may have to decide from now on. */
@@ -316,9 +322,14 @@ public final class Operator<R> {
     Request request = new Request(plan, member.view());
     invited.clear();
     if (plan.isEmpty()
-        || !hasMajority(plan, world::isSound)
-        || !canGoOn(world::isSound)
-        || (world.repairs() && !staysRepairable(plan))) {
+        || !world
+            .marks()
+            .allows(
+                hasMajority(plan, world::isSound) && canGoOn(world::isSound),
+                Withheld.MEMBERSHIP_CHANGE)
+        || !world
+            .marks()
+            .allows(!world.repairs() || staysRepairable(plan), Withheld.UNREPAIRABLE_CHANGE)) {
       return false;
     }
     changed.addAll(plan.touched());

@@ -17,6 +17,7 @@ import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.check.Quorums;
 import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.Situation;
+import dev.balsa.raft.simulator.coverage.Withheld;
 import dev.balsa.raft.simulator.disk.DiskContents;
 import dev.balsa.raft.spi.StateLostException;
 import java.util.ArrayList;
@@ -86,6 +87,7 @@ public record RepairOracle(World<?> world) {
     disks.put(id, after);
     LongPredicate suppliers = each -> world.isSound(each) && world.operator().staysVoter(each);
     if (world.mustRecover() && !dataSurvives(disks, suppliers)) {
+      world.marks().withhold(Withheld.LAST_COPY);
       return false;
     }
     if (Quorums.isQuorum(

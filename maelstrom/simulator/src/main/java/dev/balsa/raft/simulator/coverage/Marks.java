@@ -18,7 +18,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
@@ -80,6 +82,7 @@ public final class Marks {
 
   private final Set<String> reached = new LinkedHashSet<>();
   private final Map<String, long[]> targets = new LinkedHashMap<>();
+  private final SortedMap<String, Long> withheld = new TreeMap<>();
 
   /** Of a message's term to the receiver's. */
   enum Relation {
@@ -257,5 +260,24 @@ public final class Marks {
   /** This run is not held to a promise, for this reason. */
   public void on(Excuse excuse) {
     reached.add(excuse.toString());
+  }
+
+  /** Counts a fault that is not injected. Draws no random number, and leaves the trace alone. */
+  public void withhold(Withheld fault) {
+    reached.add(fault.toString());
+    withheld.merge(fault.reason(), 1L, Long::sum);
+  }
+
+  /** Returns {@code isAllowed}, and counts the fault as withheld if that is false. */
+  public boolean allows(boolean isAllowed, Withheld otherwise) {
+    if (!isAllowed) {
+      withhold(otherwise);
+    }
+    return isAllowed;
+  }
+
+  /** How many faults this run has withheld so far, by reason. */
+  public SortedMap<String, Long> withheld() {
+    return new TreeMap<>(withheld);
   }
 }

@@ -5,6 +5,8 @@ import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.simulator.check.MemberLog;
 import dev.balsa.raft.simulator.check.Observed;
+import dev.balsa.raft.simulator.coverage.Marks;
+import dev.balsa.raft.simulator.coverage.Withheld;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.sim.SimulatedFileSystem;
 import java.nio.file.Path;
@@ -32,6 +34,7 @@ public final class DataCorruption {
 
   private final SimulatedDisk disk;
   private final DiskOwner owner;
+  private final Marks marks;
 
   /** Whether something may still be corrupt. If not, the disk need not be read. */
   private boolean isPending;
@@ -42,9 +45,10 @@ public final class DataCorruption {
   /** The entries that were corrupted after they were durable, although they may look torn. */
   private final Set<EntryId> corrupted = new TreeSet<>();
 
-  DataCorruption(SimulatedDisk disk, DiskOwner owner) {
+  DataCorruption(SimulatedDisk disk, DiskOwner owner, Marks marks) {
     this.disk = disk;
     this.owner = owner;
+    this.marks = marks;
   }
 
   /** Whether something may be corrupt or torn; does not read the disk. */
@@ -94,7 +98,8 @@ public final class DataCorruption {
   /** Flips a bit in each stored copy of this entry's data. Returns whether it did. */
   public boolean corruptEntry(Entry entry, SeededRandom chance, Predicate<DiskContents> isAllowed) {
     byte[] data = entry.data();
-    if (data.length < MIN_DATA_BYTES || disk.isDoubtful()) {
+    if (!marks.allows(data.length >= MIN_DATA_BYTES, Withheld.UNLOCATED_ENTRY)
+        || !marks.allows(!disk.isDoubtful(), Withheld.SECOND_DISK_FAULT)) {
       return false;
     }
     int bit = chance.below(data.length * Byte.SIZE);
@@ -107,7 +112,7 @@ public final class DataCorruption {
     }
     boolean isNew = corrupted.add(entry.id());
     boolean isInjected =
-        !places.isEmpty()
+        marks.allows(!places.isEmpty(), Withheld.UNLOCATED_ENTRY)
             && inject(
                 files ->
                     places.forEach((file, at) -> files.flipBit(file, (long) at * Byte.SIZE + bit)),
@@ -141,7 +146,7 @@ public final class DataCorruption {
             .filter(file -> file.getFileName().toString().startsWith(prefix))
             .toList();
     // Of several, another one than the log's could be needed later.
-    if (snapshots.size() != 1) {
+    if (snapshots.isEmpty() || !marks.allows(snapshots.size() == 1, Withheld.SEVERAL_SNAPSHOTS)) {
       return false;
     }
     long draw = chance.nextLong();
@@ -154,7 +159,7 @@ public final class DataCorruption {
     SimulatedFileSystem copy = disk.files().copy();
     fault.accept(copy);
     DiskContents after = DiskContents.read(copy, owner.observed(), this::wasNeverDurable);
-    if (after == null || !isAllowed.test(after)) {
+    if (!marks.allows(after != null, Withheld.UNREADABLE_LOG) || !isAllowed.test(after)) {
       return false;
     }
     fault.accept(disk.files());

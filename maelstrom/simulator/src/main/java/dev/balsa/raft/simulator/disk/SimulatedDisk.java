@@ -15,6 +15,7 @@ import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.Marks;
 import dev.balsa.raft.simulator.coverage.Situation;
+import dev.balsa.raft.simulator.coverage.Withheld;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.simulator.time.Trace;
 import dev.balsa.raft.spi.CorruptDataException;
@@ -119,7 +120,7 @@ public final class SimulatedDisk {
     this.files = volume.files();
     this.chance = chance.fork("disk", member);
     this.pace = new DiskPace(chance.fork("disk latencies", member));
-    this.data = new DataCorruption(this, owner);
+    this.data = new DataCorruption(this, owner, marks);
     files.observe(this::before);
   }
 
@@ -452,7 +453,10 @@ public final class SimulatedDisk {
     if (isReordered && owner.repairs() && !isDoubtful() && !needsHigherLevel(mode)) {
       // No ailment excuses anything here: the member has to start, and to keep its log.
       data.onReordered();
-    } else if (isReordered && !mayAil(Ailment.TORN)) {
+    } else if (isReordered
+        && !mayAil(
+            Ailment.TORN,
+            owner.repairs() ? Withheld.REORDERING_BELOW_LEVEL : Withheld.REORDERING)) {
       marks.on(Situation.REORDERING_WITHHELD);
       mode = CrashMode.KEEP_PREFIX;
     }
@@ -524,8 +528,8 @@ public final class SimulatedDisk {
   // ---------------------------------------------------------------- what a disk is not to do
 
   /** Lets the disk have this, unless the cluster could not do without the member then. */
-  private boolean mayAil(Ailment ailment) {
-    boolean mayAil = isDoubtful() || owner.canBeSpared();
+  private boolean mayAil(Ailment ailment, Withheld otherwise) {
+    boolean mayAil = marks.allows(isDoubtful() || owner.canBeSpared(), otherwise);
     if (mayAil) {
       volume.ailments.add(ailment);
     }
@@ -537,7 +541,8 @@ public final class SimulatedDisk {
    * damage from a torn write because no single fault hits a record and its second identifier.
    */
   public boolean damage(Damage damage, SeededRandom own) {
-    if (isDoubtful() || data.hasCorruptEntries() || !mayAil(damage.ailment())) {
+    if (!marks.allows(!isDoubtful() && !data.hasCorruptEntries(), Withheld.SECOND_DISK_FAULT)
+        || !mayAil(damage.ailment(), Withheld.DISK_FAULT)) {
       return false;
     }
     damagedFile = damage.befall(files, own);
@@ -548,7 +553,7 @@ public final class SimulatedDisk {
 
   /** From now on syncs do nothing, but say that they did; false if it must not be. */
   public boolean beginToLie() {
-    lies = mayAil(Ailment.FORGETFUL);
+    lies = mayAil(Ailment.FORGETFUL, Withheld.DISK_FAULT);
     files.ignoreSyncs(lies);
     return lies;
   }
@@ -570,9 +575,10 @@ public final class SimulatedDisk {
     files.observe(this::before);
   }
 
-  /** Whether it may get another content, as far as the cluster is concerned. */
+  /** Whether it may get another content, as far as the cluster is concerned. Counts a refusal. */
   public boolean mayBeReplaced() {
-    return !isDoubtful() && owner.canBeSpared();
+    return marks.allows(!isDoubtful(), Withheld.SECOND_DISK_FAULT)
+        && marks.allows(owner.canBeSpared(), Withheld.REPLACED_DISK);
   }
 
   /** From now on this is what the member finds; it is down. */

@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator.fault;
 
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
 import dev.balsa.raft.simulator.cluster.World;
+import dev.balsa.raft.simulator.coverage.Withheld;
 import dev.balsa.raft.simulator.host.Cluster;
 import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.host.Machine;
@@ -94,8 +95,12 @@ public final class DatabaseFaults {
         world.isOpen()
             && member.isUp()
             && member.database().exists()
-            && world.isSound(member.id())
-            && world.operator().canGoOn(id -> id != member.id() && world.isSound(id));
+            && world
+                .marks()
+                .allows(
+                    world.isSound(member.id())
+                        && world.operator().canGoOn(id -> id != member.id() && world.isSound(id)),
+                    Withheld.DATABASE);
     if (isAllowed) {
       member.crash(CrashMode.KEEP_ALL);
       fault.accept(member.database());

@@ -8,6 +8,7 @@ import dev.balsa.raft.simulator.check.MemberLog;
 import dev.balsa.raft.simulator.check.Quorums;
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
 import dev.balsa.raft.simulator.cluster.World;
+import dev.balsa.raft.simulator.coverage.Withheld;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.sim.SimulatedFileSystem;
 import java.util.stream.Stream;
@@ -25,7 +26,9 @@ public final class DirectoryFaults {
     // Who has begun the cluster alone would begin it anew: it asks nobody, so nobody can refuse it.
     boolean isLoneFounder =
         Quorums.isQuorum(world.bootstrap().membership(), id -> id == member.id());
-    if (isLoneFounder || !mayReplace(world, member) || !isKnownByDirectory(world, member)) {
+    if (!world.marks().allows(!isLoneFounder, Withheld.FOUNDING_QUORUM)
+        || !mayReplace(world, member)
+        || !world.marks().allows(isKnownByDirectory(world, member), Withheld.UNBOUND_DIRECTORY)) {
       return null;
     }
     member.replaceDisk(new SimulatedFileSystem());
@@ -41,13 +44,18 @@ public final class DirectoryFaults {
       return RepairFaults.olderCopy(world, chance);
     }
     SimulatedMember<?> member = world.anyMember(chance);
-    if (!member.isUp() || member.disk().isDoubtful() || isQuorumAlone(world, member)) {
+    if (!member.isUp()
+        || !world.marks().allows(!member.disk().isDoubtful(), Withheld.SECOND_DISK_FAULT)
+        || !world.marks().allows(!isQuorumAlone(world, member), Withheld.SOLE_VOTER_COPY)) {
       return null;
     }
     SimulatedFileSystem backup = member.disk().volume().image();
     int boot = member.boot();
     return () -> {
-      if (world.isOpen() && member.boot() > boot && mayReplace(world, member)) {
+      if (world.isOpen()
+          && member.isRunning()
+          && world.marks().allows(member.boot() > boot, Withheld.SAME_START_COPY)
+          && mayReplace(world, member)) {
         member.replaceDisk(backup);
       }
     };
@@ -67,7 +75,9 @@ public final class DirectoryFaults {
     boolean isOnlyOne =
         world.members().stream()
             .noneMatch(other -> other.disk().isForeign() && !other.hasStopped());
-    return isOnlyOne && member.isUp() && member.disk().mayBeReplaced();
+    return world.marks().allows(isOnlyOne, Withheld.SECOND_DIRECTORY)
+        && member.isUp()
+        && member.disk().mayBeReplaced();
   }
 
   /**

@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator.fault;
 
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
 import dev.balsa.raft.simulator.cluster.World;
+import dev.balsa.raft.simulator.coverage.Withheld;
 import dev.balsa.raft.simulator.host.Cluster;
 import dev.balsa.raft.simulator.host.Machine;
 import dev.balsa.raft.simulator.time.SeededRandom;
@@ -145,6 +146,9 @@ public final class MemberFaults {
       all.run();
       return;
     }
+    if (members.size() > 1) {
+      world.marks().withhold(Withheld.ONE_DISK_AIMED);
+    }
     Machine first = world.anyMember(chance);
     first.disk().crashAfter(1 + chance.below(MAX_DISK_OPERATIONS), mode);
     // Once all is healed nobody would start them again.
@@ -159,6 +163,7 @@ public final class MemberFaults {
   /** A member needs milliseconds for each entry, or its apply hangs. */
   public static Runnable slowApply(Cluster<?> world, SeededRandom chance) {
     if (world.options().applyOnLoop()) {
+      world.marks().withhold(Withheld.SLOW_APPLY);
       return null;
     }
     Machine member = Victims.often(world, chance);

@@ -7,6 +7,7 @@ import dev.balsa.raft.simulator.check.MemberLog;
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
 import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.coverage.Situation;
+import dev.balsa.raft.simulator.coverage.Withheld;
 import dev.balsa.raft.simulator.disk.Damage;
 import dev.balsa.raft.simulator.disk.SimulatedDisk;
 import dev.balsa.raft.simulator.host.Cluster;
@@ -75,7 +76,7 @@ public final class RepairFaults {
     Entry entry = count == 0 ? null : log.entry(log.lastIndex() + 1 - chance.logUniform(1, count));
     // A corrupt configuration entry is lost state.
     if (entry == null
-        || entry.type() != EntryType.NORMAL
+        || !world.marks().allows(entry.type() == EntryType.NORMAL, Withheld.OTHER_ENTRY)
         || !member
             .disk()
             .data()
@@ -152,10 +153,17 @@ public final class RepairFaults {
     SimulatedMember<?> member = world.anyMember(chance);
     if (!world.repairs()
         || !member.isUp()
-        || !world.isSound(member.id())
-        || member.disk().data().isPending()
-        || !world.oracle().isReplaceable(member)
-        || member.view().membership().voters().size() < 2) {
+        || !world
+            .marks()
+            .allows(
+                world.isSound(member.id()) && !member.disk().data().isPending(),
+                Withheld.SECOND_DISK_FAULT)
+        || !world
+            .marks()
+            .allows(
+                world.oracle().isReplaceable(member)
+                    && member.view().membership().voters().size() > 1,
+                Withheld.SOLE_VOTER_COPY)) {
       return null;
     }
     SimulatedFileSystem backup = member.disk().volume().image();
@@ -175,7 +183,7 @@ public final class RepairFaults {
         world.isOpen()
             && isExposed(world, member)
             && member.disk().mayBeReplaced()
-            && world.oracle().mayBeEmptied(member);
+            && world.marks().allows(world.oracle().mayBeEmptied(member), Withheld.FOUNDING_QUORUM);
     if (isAllowed) {
       member.replaceDisk(content);
     }

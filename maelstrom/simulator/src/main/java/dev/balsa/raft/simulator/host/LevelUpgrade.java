@@ -13,6 +13,7 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.sim.CrashMode;
 import java.util.ArrayList;
@@ -196,6 +197,7 @@ public final class LevelUpgrade {
     if (limitOf(host.id()) < NEWEST && host.isUp() && closedForRollback.remove(host.host())) {
       limits.put(host.id(), NEWEST);
       count("level-rollback-too-late", host.id());
+      cluster.marks().on(Excuse.LEVEL_ROLLBACK_TOO_LATE);
     }
   }
 

@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator.mistake;
 
 import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.Situation;
+import dev.balsa.raft.simulator.coverage.Withheld;
 import dev.balsa.raft.simulator.disk.Volume;
 import dev.balsa.raft.simulator.fault.Fault;
 import dev.balsa.raft.simulator.time.SeededRandom;
@@ -47,6 +48,7 @@ public final class DirectoryMistakes {
       }
       if (fleet.copies.rolledBackMembers() > 0) {
         fleet.marks().on(Excuse.ENDS_AFTER_COPY);
+        fleet.marks().withhold(Withheld.AFTER_OLDER_COPY);
         return null;
       }
       DirectoryMistakes operator = new DirectoryMistakes(fleet, chance);
@@ -184,6 +186,7 @@ public final class DirectoryMistakes {
   /** Members restart and take part, and are then restored from backups of before the restart. */
   public void restoreEarlierStarts() {
     Map<Site, TrackedVolume> backups = new LinkedHashMap<>();
+    fleet.marks().withhold(Withheld.MAJORITY_ROLLBACK);
     for (Site machine : choose(1, fleet.minority())) {
       backups.put(machine, fleet.copyOf(machine.volume()));
       machine.crash(CrashMode.KEEP_ALL);
@@ -239,7 +242,8 @@ public final class DirectoryMistakes {
         if (fleet.copies.isOutdated(each.getValue())) {
           machine.groups.keySet().stream().filter(this::lacksQuorum).forEach(stranded::add);
         }
-      } else if (mayBeOld > 0 && chance.oneIn(2)) {
+      } else if (fleet.marks().allows(mayBeOld > 0, Withheld.MAJORITY_ROLLBACK)
+          && chance.oneIn(2)) {
         mayBeOld--;
         fleet.marks().on(Situation.OLD_DISK_RETURNS);
         machine.mount(each.getValue());

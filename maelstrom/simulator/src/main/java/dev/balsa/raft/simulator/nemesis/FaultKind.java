@@ -386,13 +386,19 @@ public enum FaultKind {
         || this == OLDER_COPY;
   }
 
+  /** Whether it corrupts a chosen part of the main group's files. */
+  boolean isAimedCorruption() {
+    return compareTo(CORRUPT_ENTRY) >= 0 && compareTo(CORRUPT_FILE) <= 0;
+  }
+
   /** Whether it can cost a member its term, its vote or the end of its log. */
   public boolean losesState() {
-    return this == CORRUPT_FILE
-        || this == ROLLBACK
-        || this == EMPTY_DISK
-        || this == OLDER_COPY
-        || (compareTo(ROT) >= 0 && compareTo(LOST_FILE) <= 0);
+    return isRandomCorruption() || this == ROLLBACK || this == EMPTY_DISK || this == OLDER_COPY;
+  }
+
+  /** Whether it corrupts a random place in a segment or snapshot. */
+  public boolean isRandomCorruption() {
+    return this == CORRUPT_FILE || (compareTo(ROT) >= 0 && compareTo(LOST_FILE) <= 0);
   }
 
   /** Whether it can lose acknowledged writes so that no member notices. */

@@ -4,6 +4,7 @@ package dev.balsa.raft.simulator.nemesis;
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
 import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.coverage.Excuse;
+import dev.balsa.raft.simulator.coverage.Withheld;
 import dev.balsa.raft.simulator.fault.NetworkFaults;
 import dev.balsa.raft.simulator.fault.Victims;
 import dev.balsa.raft.simulator.time.SeededRandom;
@@ -54,6 +55,9 @@ final class Minority<R> {
       if (world.isSound(member.id())
           && world.operator().canGoOn(id -> id != member.id() && isHealed(id))) {
         fates.put(member, fateOf(member));
+      } else if (world.isSound(member.id())
+          && world.operator().keepsQuorums(id -> id != member.id() && isHealed(id))) {
+        world.marks().withhold(Withheld.LAST_COPY_LEFT_OUT);
       }
     }
   }
@@ -76,11 +80,14 @@ final class Minority<R> {
     if (fate == Fate.STALLED && world.members().stream().anyMatch(Minority::awaitsRestore)) {
       // It may have the only intact state. While it answers, a leader with a corrupt one is right
       // to wait for it.
+      world.marks().withhold(Withheld.STALL_IN_RESTORE);
       return Fate.PAUSED;
     }
     // Without these two, whoever is heard and does not hear may disturb the others for ever.
     boolean isGuarded = world.options().preVote() && world.options().checkQuorum();
-    return fate == Fate.DEAF && !isGuarded ? Fate.CUT_OFF : fate;
+    return fate == Fate.DEAF && !world.marks().allows(isGuarded, Withheld.ONE_WAY_CUT)
+        ? Fate.CUT_OFF
+        : fate;
   }
 
   private static boolean awaitsRestore(SimulatedMember<?> member) {

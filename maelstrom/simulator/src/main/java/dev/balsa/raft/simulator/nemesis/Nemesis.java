@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.nemesis;
 
+import dev.balsa.raft.simulator.coverage.Withheld;
 import dev.balsa.raft.simulator.fault.Fault;
 import dev.balsa.raft.simulator.host.Cluster;
+import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.host.Machine;
 import dev.balsa.raft.simulator.service.DatabaseFiles;
 import dev.balsa.raft.simulator.service.DatabaseFiles.Step;
@@ -116,10 +118,19 @@ public final class Nemesis {
 
   /** Returns what ends the fault; null if it has not begun. */
   private Runnable inject(Strike strike) {
+    Map<String, Long> withheld = world.marks().withheld();
     Runnable end = strike.kind().fault().begin(world, SeededRandom.ofSeed(strike.draw()));
     if (end != null) {
       begun.merge(strike.kind(), 1L, Long::sum);
       world.trace().note("fault", 0, strike.draw(), strike);
+    } else if (withheld.equals(world.marks().withheld())) {
+      // So a budget that counts nothing itself still shows in the report.
+      world
+          .marks()
+          .withhold(
+              strike.kind().isAimedCorruption() && world.has(Feature.SHARDS)
+                  ? Withheld.AIMED_CORRUPTION
+                  : Withheld.NO_TARGET);
     }
     return end;
   }

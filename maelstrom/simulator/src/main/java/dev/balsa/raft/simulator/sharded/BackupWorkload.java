@@ -8,6 +8,7 @@ import dev.balsa.raft.backup.RestoreOptions;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.coverage.ShardEvent;
+import dev.balsa.raft.simulator.coverage.Withheld;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -103,9 +104,9 @@ final class BackupWorkload {
   private void maybeRestore(Backup backup, long index) {
     if (!world.isOpen()
         || !isCurrent()
-        || !world.mayRewind(shard)
+        || !world.marks().allows(world.mayRewind(shard), Withheld.OVERLAPPING_REWIND)
         || !world.placements.of(Shards.CATALOG_GROUP).keepsOrigin()
-        || !world.versions.tracksSchemas()) {
+        || !world.marks().allows(world.versions.tracksSchemas(), Withheld.USER_SCHEMA)) {
       return;
     }
     world.beginRewind(shard);

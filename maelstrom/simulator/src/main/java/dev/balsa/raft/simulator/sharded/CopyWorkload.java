@@ -8,6 +8,7 @@ import dev.balsa.raft.shard.ShardException;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.coverage.ShardEvent;
+import dev.balsa.raft.simulator.coverage.Withheld;
 import dev.balsa.raft.simulator.fault.Victims;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.io.IOException;
@@ -83,7 +84,7 @@ final class CopyWorkload {
     Membership catalog = world.placements.of(Shards.CATALOG_GROUP);
     if (!world.isOpen()
         || world.checker(source).rewinds != earlierRewinds
-        || !world.mayRewind(source)
+        || !world.marks().allows(world.mayRewind(source), Withheld.OVERLAPPING_REWIND)
         || !catalog.keepsOrigin()
         || hosts.size() < Deployment.REPLICAS) {
       return;

@@ -8,6 +8,7 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.simulator.check.Quorums;
 import dev.balsa.raft.simulator.coverage.ShardEvent;
+import dev.balsa.raft.simulator.coverage.Withheld;
 import dev.balsa.raft.simulator.fault.NetworkFaults;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.util.List;
@@ -54,13 +55,18 @@ final class RecoveryWorkload {
   /** Returns whether some shard can lose its quorum now while the catalog keeps its own. */
   static boolean maybeBegin(Deployment<?> world, SeededRandom random) {
 
-    List<RecoveryWorkload> possible =
+    List<RecoveryWorkload> idle =
         world.operator.lasting().stream()
             .filter(shard -> world.mayRewind(shard) && world.placements.isSettled(shard))
             .map(shard -> new RecoveryWorkload(world, random, shard))
-            .filter(RecoveryWorkload::sparesCatalog)
             .toList();
-    if (!possible.isEmpty()) {
+    List<RecoveryWorkload> possible =
+        idle.stream().filter(RecoveryWorkload::sparesCatalog).toList();
+    if (possible.isEmpty()) {
+      world
+          .marks()
+          .withhold(idle.isEmpty() ? Withheld.OVERLAPPING_REWIND : Withheld.CATALOG_QUORUM);
+    } else {
       Deployment.pick(possible, random).begin();
     }
     return !possible.isEmpty();

@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator.sharded;
 
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.simulator.coverage.ShardEvent;
+import dev.balsa.raft.simulator.coverage.Withheld;
 import dev.balsa.raft.simulator.fault.Victims;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.util.Set;
@@ -35,13 +36,15 @@ final class ResizeWorkload {
     if (!world.isOpen()) {
       return;
     } else if (world.rewinding != 0) {
+      world.marks().withhold(Withheld.RESIZE);
       schedule();
       return;
     }
     isResizing = true;
     long group =
         random.oneIn(3) ? Shards.CATALOG_GROUP : Deployment.pick(world.operator.live, random);
-    int size = (int) random.between(world.isWhole() ? 1 : Deployment.REPLICAS, Deployment.HOSTS);
+    int least = world.marks().allows(world.isWhole(), Withheld.RESIZE) ? 1 : Deployment.REPLICAS;
+    int size = (int) random.between(least, Deployment.HOSTS);
     Set<Long> hosts =
         DrillOperator.idsOf(
             Victims.<Server<?>>shuffled(world, random).stream().limit(size).toList());

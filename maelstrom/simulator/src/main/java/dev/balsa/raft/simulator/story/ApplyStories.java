@@ -6,6 +6,7 @@ import dev.balsa.raft.simulator.cluster.Callers;
 import dev.balsa.raft.simulator.cluster.Callers.Connection;
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
 import dev.balsa.raft.simulator.coverage.Excuse;
+import dev.balsa.raft.simulator.coverage.Withheld;
 import dev.balsa.raft.simulator.fault.Fault;
 import dev.balsa.raft.simulator.fault.MemberFaults;
 import dev.balsa.raft.simulator.fault.NetworkFaults;
@@ -55,7 +56,8 @@ public final class ApplyStories extends Story {
   public boolean overload() {
     // A single apply worker runs all its tasks in one step, in which no simulated time passes.
     SimulatedMember<?> leader = settledLeader();
-    if (world.options().applyThreads() == 1 || leader == null) {
+    if (!world.marks().allows(world.options().applyThreads() != 1, Withheld.SLOW_APPLY)
+        || leader == null) {
       return false;
     }
     for (SimulatedMember<?> member : world.members()) {

@@ -13,6 +13,7 @@ import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.Situation;
+import dev.balsa.raft.simulator.coverage.Withheld;
 import dev.balsa.raft.simulator.fault.Fault;
 import dev.balsa.raft.simulator.fault.NetworkFaults;
 import dev.balsa.raft.simulator.fault.Victims;
@@ -106,7 +107,8 @@ public final class ToleranceDrill {
     boolean survivesCuts = world.options().preVote() && world.options().checkQuorum();
     if (world.leader() == null
         || world.configuration().voters().size() < 3
-        || (kind == VoterFault.Kind.ONE_WAY_CUT && !survivesCuts)) {
+        || (kind == VoterFault.Kind.ONE_WAY_CUT
+            && !world.marks().allows(survivesCuts, Withheld.ONE_WAY_CUT))) {
       return null;
     }
     world.clients().setQuiet(true);

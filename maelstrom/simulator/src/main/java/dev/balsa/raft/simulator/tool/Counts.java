@@ -81,7 +81,7 @@ final class Counts {
         Locale.ROOT,
         "{\"seeds\":%d,\"violations\":0,\"vacuous\":%d,\"undecided\":%d,\"virtualSeconds\":%.3f,"
             + "\"cpuSeconds\":%.3f,\"events\":%d,\"acknowledged\":%d,\"reads\":%d,\"unknown\":%d,"
-            + "\"refused\":%d,\"leaders\":%d,\"crashes\":%d,\"marksReached\":%d,\"marks\":%d,\"faultsWithoutEffect\":[%s],\"uncheckedRejections\":%d,\"excused\":%s,\"faults\":%s}",
+            + "\"refused\":%d,\"leaders\":%d,\"crashes\":%d,\"marksReached\":%d,\"marks\":%d,\"faultsWithoutEffect\":[%s],\"uncheckedRejections\":%d,\"withheld\":%s,\"excused\":%s,\"faults\":%s}",
         report.seeds(),
         report.vacuous(),
         report.undecided(),
@@ -100,6 +100,7 @@ final class Counts {
             .map(kind -> "\"" + kind + "\"")
             .collect(Collectors.joining(",")),
         report.uncheckedRejections(),
+        json(report.withheld()),
         json(report.excused()),
         json(report.faults()));
   }

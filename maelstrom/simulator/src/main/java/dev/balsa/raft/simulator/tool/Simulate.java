@@ -10,6 +10,7 @@ import dev.balsa.raft.simulator.Simulation;
 import dev.balsa.raft.simulator.SimulationReport;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.coverage.Marks;
+import dev.balsa.raft.simulator.coverage.Withheld;
 import dev.balsa.raft.simulator.nemesis.ProfileAliases;
 import dev.balsa.raft.simulator.search.Minimizer;
 import java.io.IOException;
@@ -465,6 +466,10 @@ public final class Simulate implements Callable<Integer> {
       for (String mark : expectedMarks) {
         out().printf("%8d %s%n", campaign.report().marks().getOrDefault(mark, 0L), mark);
       }
+      campaign
+          .report()
+          .withheld()
+          .forEach((why, seeds) -> out().printf("%8d %s%s%n", seeds, Withheld.PREFIX, why));
     }
     return 0;
   }

@@ -21,7 +21,8 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class TimeShares {
   /** Each seed of these draws from dozens of features or drills; most others have one scenario. */
-  private static final List<String> BROAD_PROFILES = List.of("mixed", "shards", "shard-drills");
+  private static final List<String> BROAD_PROFILES =
+      List.of("mixed", "shards", "shard-drills", "dead-hosts");
 
   private static final int OTHER_TO_BROAD_TIME = 3;
 

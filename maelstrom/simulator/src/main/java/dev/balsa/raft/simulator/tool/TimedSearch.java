@@ -5,6 +5,7 @@ import dev.balsa.raft.simulator.SeedResult;
 import dev.balsa.raft.simulator.Simulation;
 import dev.balsa.raft.simulator.SimulationReport;
 import dev.balsa.raft.simulator.check.Verdict;
+import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.Marks;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutorService;
@@ -38,6 +40,7 @@ final class TimedSearch {
   private final LongFunction<String> replayHint;
   private final LongConsumer onEnded;
   private final Map<String, Long> vacuous = new TreeMap<>();
+  private final Map<String, Long> withheld = new TreeMap<>();
   private final Set<Long> running = new TreeSet<>();
   private final Set<String> profiles = new TreeSet<>();
   private SimulationReport report = SimulationReport.NONE;
@@ -98,6 +101,7 @@ final class TimedSearch {
   private synchronized void onResult(SeedResult result) throws IOException {
     running.remove(result.seed());
     report = report.plus(result);
+    result.withheld().forEach((why, count) -> withheld.merge(why, count, Long::sum));
     if (result.isVacuous()) {
       vacuous.merge(profileOf.apply(result.seed()), 1L, Long::sum);
     }
@@ -120,17 +124,39 @@ final class TimedSearch {
 
   private synchronized boolean finish(long firstSeed) {
     List.copyOf(running).forEach(seed -> onFailure(seed, "it did not end"));
-    report.excused().forEach((why, count) -> out.println("excused in " + count + " seeds: " + why));
+    Map<String, Long> seeds = report.withheld();
+    withheld.forEach(
+        (why, count) ->
+            out.printf("withheld %s times in %s seeds: %s%n", count, seeds.get(why), why));
+    StringJoiner totals = new StringJoiner(", ");
+    for (Excuse.Total total : Excuse.Total.values()) {
+      totals.add(total + " " + printExemptions(total));
+    }
     vacuous.forEach((name, count) -> out.println("vacuous in " + count + " seeds: " + name));
     long exemptions = report.excused().values().stream().mapToLong(Long::longValue).sum();
     out.printf(
-        "seeds %s, profiles %s, vacuous %s, undecided %s, failures %s, exemptions %s%n",
+        "seeds %s, profiles %s, vacuous %s, undecided %s, failures %s, exemptions %s (%s), withheld %s%n",
         next - firstSeed,
         profiles.size(),
         report.vacuous(),
         report.undecided(),
         failures,
-        exemptions);
+        exemptions,
+        totals,
+        withheld.values().stream().mapToLong(Long::longValue).sum());
     return failures == 0;
+  }
+
+  /** Prints a line for each reason that belongs to this total, and returns their sum. */
+  private long printExemptions(Excuse.Total total) {
+    long sum = 0;
+    for (Excuse excuse : Excuse.values()) {
+      long count = report.marks().getOrDefault(excuse.toString(), 0L);
+      if (excuse.total() == total && count > 0) {
+        out.printf("excused in %s seeds: %s (%s)%n", count, excuse.reason(), total);
+        sum += count;
+      }
+    }
+    return sum;
   }
 }

@@ -28,8 +28,8 @@ class TimeSharesTest {
     }
 
     assertThat(spent).hasSameSizeAs(Profile.all());
-    for (String broad : List.of("mixed", "shards", "shard-drills")) {
-      assertThat(spent.remove(broad)).isCloseTo(25_000L / 3, withinPercentage(1));
+    for (String broad : List.of("mixed", "shards", "shard-drills", "dead-hosts")) {
+      assertThat(spent.remove(broad)).isCloseTo(25_000L / 4, withinPercentage(1));
     }
     long share = 75_000 / spent.size();
     assertThat(spent.values()).allMatch(time -> Math.abs(time - share) <= 41);

@@ -8,6 +8,7 @@ import dev.balsa.raft.simulator.Profile;
 import dev.balsa.raft.simulator.SeedResult;
 import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.Marks;
+import dev.balsa.raft.simulator.coverage.Withheld;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;
@@ -15,6 +16,9 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -74,6 +78,47 @@ class TimedSearchTest {
     assertThat(searchFourSeeds(seed -> result(seed, null, Excuse.TIME_LAGS.toString()))).isTrue();
     assertThat(out.toString())
         .containsSubsequence("excused in 4 seeds: the time lagged", "failures 0, exemptions 4");
+  }
+
+  @Test
+  void everyExemptionIsInOneOfThreeTotals() throws InterruptedException {
+    String[] all = Stream.of(Excuse.values()).map(Excuse::toString).toArray(String[]::new);
+    searchFourSeeds(seed -> seed == 7001 ? result(seed, null, all) : result(seed, null));
+
+    Matcher totals =
+        Pattern.compile(
+                "exemptions (\\d+) \\(data lost (\\d+), operator needed (\\d+), bookkeeping (\\d+)\\)")
+            .matcher(out.toString());
+    assertThat(totals.find()).isTrue();
+    assertThat(Integer.parseInt(totals.group(1))).isEqualTo(all.length);
+    assertThat(Stream.of(2, 3, 4).map(totals::group).mapToInt(Integer::parseInt).sum())
+        .isEqualTo(all.length);
+    assertThat(out.toString())
+        .contains("dropped committed entries (data lost)", "had the newer level (operator needed)");
+  }
+
+  @Test
+  void withheldFaultsAreCountedByReason() throws InterruptedException {
+    // A sole member would found the cluster again, and has no database.
+    Faults faults =
+        Faults.exactly(
+            "empty-disk 1000000000 1 0001",
+            "empty-disk 1500000000 1 0002",
+            "crash-in-apply 1000000000 1 0003");
+    searchFourSeeds(
+        seed ->
+            BuiltIn.PLAIN
+                .simulation()
+                .members(1)
+                .faults(faults)
+                .duration(Duration.ofSeconds(2))
+                .run(seed));
+
+    assertThat(out.toString())
+        .contains(
+            "withheld 8 times in 4 seeds: " + Withheld.FOUNDING_QUORUM.reason(),
+            "withheld 4 times in 4 seeds: " + Withheld.NO_TARGET.reason(),
+            "), withheld 12");
   }
 
   @Test
