@@ -2,12 +2,20 @@
 package dev.balsa.raft.checker.txn;
 
 import dev.balsa.raft.checker.History;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
 /**
  * Looks for anomalies in a history of transactions. What is found is wrong for certain; a history
  * in which nothing is found may still be.
+ *
+ * <p>The search for an order of writes, which snapshot isolation needs, may give up. The methods
+ * with a parameter {@code undecided} report that there. The others append the anomaly to their
+ * result, with an explanation that begins with "not ruled out". Only such an entry is not certain.
+ *
+ * <p>A read of a register shows only one write, so some violations among registers are missed even
+ * if no search gives up. Lists do not have that limit.
  *
  * <p>Each value is written to its key once: so a read tells whose write it saw. Transactions that
  * failed wrote nothing that anybody may see; those of unknown outcome count as far as somebody saw
@@ -28,7 +36,7 @@ public final class Anomalies {
   /** Like {@link #ofLists(History)}, with real-time dependencies limited to a precedence. */
   public static List<Anomaly> ofLists(
       History<Transaction, Transaction> history, Precedence precedence) {
-    return ofLists(history, precedence, ignored -> {});
+    return withUndecided(new ListAnalysis(history), precedence);
   }
 
   /**
@@ -54,7 +62,7 @@ public final class Anomalies {
   /** Like {@link #ofRegisters(History)}, with real-time dependencies limited to a precedence. */
   public static List<Anomaly> ofRegisters(
       History<Transaction, Transaction> history, Precedence precedence) {
-    return ofRegisters(history, precedence, ignored -> {});
+    return withUndecided(new RegisterAnalysis(history), precedence);
   }
 
   /**
@@ -66,5 +74,13 @@ public final class Anomalies {
       Precedence precedence,
       Consumer<Anomaly> undecided) {
     return new RegisterAnalysis(history).run(precedence, undecided);
+  }
+
+  /** A caller who takes no separate report must not mistake a search that gave up for a pass. */
+  private static List<Anomaly> withUndecided(Analysis analysis, Precedence precedence) {
+    List<Anomaly> open = new ArrayList<>();
+    List<Anomaly> all = new ArrayList<>(analysis.run(precedence, open::add));
+    open.forEach(one -> all.add(Anomaly.of(one.kind(), "not ruled out: " + one.explanation())));
+    return all;
   }
 }

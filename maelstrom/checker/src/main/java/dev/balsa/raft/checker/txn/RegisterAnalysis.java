@@ -120,17 +120,35 @@ final class RegisterAnalysis extends Analysis {
     }
   }
 
-  /** A transaction that read from a writer reads none of that writer's keys in an older version. */
+  /**
+   * A transaction that read from a writer reads none of that writer's keys in an older version, and
+   * writes them only later. One that read a key's initial state and wrote it is its first writer.
+   */
   @Override
   void inferFromSnapshots() {
-    for (Map<Object, Object> snapshot : snapshots.values()) {
+    Set<Object> keysWithFirstWriter = new HashSet<>();
+    for (Map.Entry<Integer, Map<Object, Object>> entry : snapshots.entrySet()) {
+      Operation<Transaction, Transaction> one = history.get(entry.getKey());
+      Map<Object, Object> snapshot = entry.getValue();
       snapshot.forEach(
           (key, value) -> {
             Operation<?, ?> writer = writers.of(key, value);
             if (writer != null) {
               snapshot.forEach((other, read) -> order(other, writers.last(writer, other), read));
+              one.input().steps().forEach(step -> orderWrites(step.key(), writer, one));
+            } else if (value == null
+                && writers.last(one, key) != null
+                && keysWithFirstWriter.add(key)) {
+              // Only once per key, to stay linear. A second such writer is a lost update anyway.
+              users.getOrDefault(key, List.of()).forEach(later -> orderWrites(key, one, later));
             }
           });
+    }
+  }
+
+  private void orderWrites(Object key, Operation<?, ?> first, Operation<?, ?> then) {
+    if (writers.last(first, key) != null) {
+      order(key, writers.last(first, key), writers.last(then, key));
     }
   }
 

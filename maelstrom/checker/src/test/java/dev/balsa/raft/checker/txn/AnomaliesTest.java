@@ -319,6 +319,47 @@ class AnomaliesTest {
   }
 
   @Test
+  void aWriteFollowsThoseOfTheTransactionThatWasRead() {
+    together(write(1, 1), write(2, 1));
+    together(read(2, 1), write(1, 2), write(3, 1));
+    together(read(3, 1), write(4, 1));
+    together(read(4, 1), read(1, 1));
+    assertThat(registers()).contains(Anomaly.Kind.G_SINGLE);
+  }
+
+  @Test
+  void theWriterThatReadTheInitialStateComesFirst() {
+    together(read(1, null), write(1, 1));
+    together(write(1, 2), write(2, 1));
+    together(read(2, 1), write(3, 1));
+    together(read(3, 1), read(1, 1));
+    assertThat(registers()).contains(Anomaly.Kind.G_SINGLE);
+  }
+
+  /** Snapshot isolation holds only if each of twelve pigeons has one of eleven holes to itself. */
+  @Test
+  @Tag("slow")
+  void aSearchThatGivesUpIsListedIfNobodyElseIsTold() {
+    for (int pigeon = 0; pigeon < 12; pigeon++) {
+      for (int hole = 0; hole < 11; hole++) {
+        String key = pigeon + "-" + hole;
+        together(write(key, 1), write("a" + key, 1), read("b" + pigeon + "-" + (hole + 1) % 11));
+        List<MicroOperation> rival = new ArrayList<>(List.of(write(key, 2), write("b" + key, 1)));
+        for (int other = 1; other < 12; other++) {
+          rival.add(read("a" + (pigeon + other) % 12 + "-" + hole));
+        }
+        together(rival.toArray(MicroOperation[]::new));
+      }
+    }
+    end();
+    assertThat(Anomalies.ofRegisters(recorder.history()))
+        .filteredOn(one -> ConsistencyModel.SNAPSHOT_ISOLATION.forbids(one.kind()))
+        .singleElement()
+        .asString()
+        .contains("not ruled out");
+  }
+
+  @Test
   void aValueIsWrittenOnce() {
     after(append("x", 7));
     after(append("x", 7));

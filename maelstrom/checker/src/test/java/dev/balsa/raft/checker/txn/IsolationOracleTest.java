@@ -69,6 +69,7 @@ class IsolationOracleTest {
       }
     }
     assertThat(violations).as("both verdicts are common").isBetween(cases / 10, cases * 9 / 10);
+    System.out.printf("missed %d of %d violations%n", missed, violations);
     return (double) missed / violations;
   }
 
