@@ -8,7 +8,6 @@ import dev.balsa.raft.checker.Recorder;
 import dev.balsa.raft.harness.json.Json;
 import dev.balsa.raft.harness.nemesis.Nemesis;
 import dev.balsa.raft.harness.plan.Plan;
-import dev.balsa.raft.harness.plan.Subject;
 import dev.balsa.raft.harness.process.Client;
 import dev.balsa.raft.harness.process.Cluster;
 import dev.balsa.raft.harness.process.Diagnostics;
@@ -46,6 +45,7 @@ public final class TestRun {
       Collections.synchronizedMap(new IdentityHashMap<>());
   private final SplittableRandom random;
   private final List<Thread> threads = new CopyOnWriteArrayList<>();
+  private final List<String> threadFailures = new CopyOnWriteArrayList<>();
   private Cluster cluster;
   private Nemesis nemesis;
   private volatile int finalReads;
@@ -113,6 +113,13 @@ public final class TestRun {
   private Thread start(String name, Runnable task) {
     Thread thread = new Thread(task, name);
     thread.setDaemon(true);
+    // A client that dies makes no more requests, and may not have recorded its last reply.
+    thread.setUncaughtExceptionHandler(
+        (ignored, failure) -> {
+          threadFailures.add(
+              "the harness's thread '%s' failed with %s; repeat the run".formatted(name, failure));
+          failure.printStackTrace(progress);
+        });
     thread.start();
     threads.add(thread);
     return thread;
@@ -258,10 +265,8 @@ public final class TestRun {
     }
     if (workload.finalReads() != null) {
       findings = findings.withFinalReads(finalReads, plan.nodes());
-      if (finalReads == 0 && plan.subject() == Subject.KEY_VALUE) {
-        findings = findings.withoutFinalReads();
-      }
     }
+    findings = findings.undecided(threadFailures);
     return isComplete ? findings : findings.incomplete();
   }
 

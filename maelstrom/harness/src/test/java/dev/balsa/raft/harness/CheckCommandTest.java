@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -221,6 +222,83 @@ class CheckCommandTest {
     assertThat(check(sends + events(poll("[0 0]"), "poll [[:poll]]") + end)).isZero();
     assertThat(check(sends + events("subscribe [0]", poll("[0 0]")) + end)).isZero();
     assertThat(check(sends + events(poll("[0 0]"), poll("")) + end)).isEqualTo(1);
+  }
+
+  private static String event(String type, String function, String argument) {
+    return events(function + " " + argument).replace(":ok", type);
+  }
+
+  private static String asFinal(String events) {
+    return events.replace("{:process", "{:final? true :process");
+  }
+
+  @Test
+  void finalReadsThatLeaveOutAKeyOrTheCommitsAreUnknown() throws IOException {
+    String other = events("send [[:send \"1\" 7]] | [[:send \"1\" [0 7]]]");
+    assertThat(check(other + events(send(0), SEEK, poll("[0 0]")))).isEqualTo(2);
+    assertThat(out.toString()).contains("no final poll asked for offset 0 of 1");
+    String list = event(":fail", "list_committed_offsets", "[\"0\"]");
+    assertThat(check(events(send(0)) + asFinal(list + events(poll("[0 0]"))))).isEqualTo(2);
+    assertThat(out.toString()).contains("a lost commit cannot be ruled out");
+  }
+
+  @Test
+  void aCounterWithTooManyPossibleSumsIsUnknownUnlessAReadIsWrong() throws IOException {
+    StringBuilder adds = new StringBuilder();
+    new Random(1)
+        .longs(80, 1, 1L << 40)
+        .forEach(half -> adds.append(event(":info", "add", "" + 2 * half)));
+    String odd = asFinal(events("read nil | " + ((80L << 39) + 1)));
+    assertThat(check(adds + odd)).isEqualTo(2);
+    assertThat(out.toString()).contains("cannot decide", "use smaller amounts");
+    assertThat(check(adds + odd + asFinal(events("read nil | -1")))).isEqualTo(1);
+  }
+
+  @Test
+  void aForeignHistoryInWhichEveryReadFailedGetsAWarning() throws IOException {
+    assertThat(check(events("write 1") + event(":fail", "read", "nil"))).isZero();
+    assertThat(out.toString()).contains("warning: no request that reads succeeded");
+  }
+
+  @Test
+  void aRunInWhichEveryReadingOrWritingTransactionFailedIsUnknown() throws IOException {
+    Files.writeString(directory.resolve("results.json"), "{\"nodes\":{}}");
+    assertThat(check(events("txn [[:w 1 1]]") + event(":fail", "txn", "[[:r 1 nil]]")))
+        .isEqualTo(2);
+    assertThat(out.toString()).contains("no request that reads succeeded");
+    assertThat(check(event(":fail", "txn", "[[:w 1 1]]") + events("txn [[:r 1 nil]]")))
+        .isEqualTo(2);
+    assertThat(out.toString()).contains("no transaction that writes succeeded");
+  }
+
+  @Test
+  void aValidHistoryOfRegistersStatesTheLimit() throws IOException {
+    assertThat(check(STALE_REGISTER, "--consistency-models", "serializable")).isZero();
+    assertThat(out.toString()).contains("maelstrom: note: reads of registers do not show");
+  }
+
+  @Test
+  void withoutFinalReadsABankIsUnknownButItsViolationStands() throws IOException {
+    String transfer = "{'type':'transfer','from':'0','to':'1','amount':1}";
+    String read = "{'type':'balances_ok','balances':{'0':%d,'1':20,'2':20,'3':20,'4':20}}";
+    String last = line(3, transfer, "{'type':'transfer_ok'}");
+    assertThat(check(line(1, "{'type':'balances'}", read.formatted(20)) + last, "-w", "bank"))
+        .isEqualTo(2);
+    assertThat(check(line(1, "{'type':'balances'}", read.formatted(19)) + last, "-w", "bank"))
+        .isEqualTo(1);
+  }
+
+  @Test
+  void withoutFinalReadsAWatchMayLag() throws IOException {
+    String put = line(1, "{'type':'put','key':0,'value':1}", "{'type':'put_ok','revision':5}");
+    assertThat(check(put, "-w", "watch")).isEqualTo(2);
+  }
+
+  /** A successful operation in the format of history.jsonl. */
+  private static String line(int time, String request, String answer) {
+    return "{'process':0,'outcome':'ok','time':%d,'end':%d,'request':%s,'answer':%s}%n"
+        .formatted(time, time + 1, request, answer)
+        .replace('\'', '"');
   }
 
   @Test

@@ -4,10 +4,12 @@ package dev.balsa.raft.checker.workload;
 import dev.balsa.raft.checker.History;
 import dev.balsa.raft.checker.Operation;
 import dev.balsa.raft.checker.Outcome;
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
 
 /** Accounts between which money is moved, and which are read all at once. */
 public final class BankCheck {
@@ -42,20 +44,34 @@ public final class BankCheck {
   /**
    * What is wrong: a read of other accounts, of another total, or of debts, which nobody is
    * allowed; and at the end a balance that is not the sum of all transfers that succeeded and of
-   * some that may have.
+   * some that may have. If that cannot be decided, the list has an entry that says so.
    *
    * @param opening what each account had at first
    */
   public static List<String> check(
       Map<String, Long> opening, History<Input, Map<String, Long>> history) {
+    List<String> all = new ArrayList<>();
+    all.addAll(check(opening, history, all::add));
+    return all;
+  }
+
+  /**
+   * Like {@link #check(Map, History)}, but returns only violations. If no read follows the last
+   * transfer, or too many transfers have an unknown outcome, the calling thread passes the reason
+   * to {@code undecided}. An empty list then does not show that the history is valid.
+   */
+  public static List<String> check(
+      Map<String, Long> opening,
+      History<Input, Map<String, Long>> history,
+      Consumer<String> undecided) {
     List<String> wrong = new ArrayList<>();
-    long total = sum(opening);
+    BigInteger total = sum(opening);
     for (Operation<Input, Map<String, Long>> read : history) {
       if (!read.input().isRead() || read.outcome() != Outcome.OK) {
         continue;
       }
       Map<String, Long> balances = read.output();
-      if (!balances.keySet().equals(opening.keySet()) || sum(balances) != total) {
+      if (!balances.keySet().equals(opening.keySet()) || !sum(balances).equals(total)) {
         wrong.add("the total is " + total + ": " + read);
       } else if (balances.values().stream().anyMatch(balance -> balance < 0)) {
         wrong.add("there are no debts: " + read);
@@ -63,17 +79,21 @@ public final class BankCheck {
     }
     // Whoever has lost money in a read would be told of again.
     if (wrong.isEmpty()) {
-      new TreeMap<>(opening)
-          .forEach(
-              (account, first) ->
-                  CounterCheck.check(account(history, account, first))
-                      .forEach(one -> wrong.add("account " + account + ", changes: " + one)));
+      for (String account : new TreeSet<>(opening.keySet())) {
+        String prefix = "account " + account + ", changes: ";
+        CounterCheck.checkLastReads(
+                account(history, account, opening.get(account)),
+                reason -> undecided.accept(prefix + reason))
+            .forEach(one -> wrong.add(prefix + one));
+      }
     }
     return wrong;
   }
 
-  private static long sum(Map<String, Long> balances) {
-    return balances.values().stream().mapToLong(balance -> balance).sum();
+  private static BigInteger sum(Map<String, Long> balances) {
+    return balances.values().stream()
+        .map(BigInteger::valueOf)
+        .reduce(BigInteger.ZERO, BigInteger::add);
   }
 
   /** What the history says of one account: how it changed since the beginning. */

@@ -107,9 +107,12 @@ public final class CommittedOffsetsCheck {
   }
 
   private void findLost(List<Operation<Input, Map<String, Long>>> finals) {
-    Operation<Input, Map<String, Long>> first = finals.get(0);
-    for (String log : first.input().asked) {
-      Range range = range(first, log);
+    Map<String, Range> ranges = new TreeMap<>();
+    for (Operation<Input, Map<String, Long>> list : finals) {
+      list.input().asked.forEach(log -> ranges.computeIfAbsent(log, ignored -> range(list, log)));
+    }
+    for (String log : ranges.keySet()) {
+      Range range = ranges.get(log);
       if (range.isCommitted
           && finals.stream().allMatch(one -> one.output().getOrDefault(log, -1L) < range.least)) {
         wrong.add("lost commit: no final list has offset " + range.least + " or more for " + log);

@@ -109,4 +109,15 @@ class CommittedOffsetsCheckTest {
     assertThat(CommittedOffsetsCheck.checkEventually(recorder.history(), one -> false)).isEmpty();
     assertThat(looks.get()).isLessThan(2_000);
   }
+
+  @Test
+  void aLogThatOnlyALaterFinalListAsksForIsChecked() {
+    recorder.call(1, 0, Input.commit(Map.of("b", 5L))).ok(0, null);
+    recorder.call(1, 0, Input.list(Set.of("a"))).ok(0, Map.of());
+    recorder.call(2, 0, Input.list(Set.of("b"))).ok(0, Map.of());
+    assertThat(CommittedOffsetsCheck.checkEventually(recorder.history(), list -> true))
+        .singleElement()
+        .asString()
+        .startsWith("lost commit");
+  }
 }

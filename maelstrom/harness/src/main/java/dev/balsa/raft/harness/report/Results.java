@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /**
  * What came of a test.
@@ -120,6 +121,9 @@ public record Results(
     if (!withoutEffect.isEmpty()) {
       reasons.add("faults without effect, not counted: " + withoutEffect);
     }
+    if (workload.has("limit")) {
+      reasons.add("note: " + workload.get("limit").asText());
+    }
     warnings.forEach(warning -> reasons.add("warning: " + warning));
     return new Results(
         all, report, recording, reasons, nemesis, messages, begin, findings.picture());
@@ -186,7 +190,29 @@ public record Results(
     if (reasons.isEmpty() && history.count(Outcome.OK) == 0) {
       reasons.add("no request succeeded" + LONGER_RUN);
     }
-    return reasons;
+    // All transactions are one kind of request, but a node may abort all that read, or that write.
+    if (reasons.isEmpty()
+        && neverAnswered(
+            recording, workload, request -> request.has("txn") && !workload.isReadOnly(request))) {
+      reasons.add("no transaction that writes succeeded" + LONGER_RUN);
+    }
+    return reasons.isEmpty() ? unobserved(recording, workload) : reasons;
+  }
+
+  /**
+   * Writes alone fit any order, so a history in which every look at the state failed shows nothing.
+   */
+  static List<String> unobserved(Recording recording, Workload workload) {
+    return neverAnswered(recording, workload, workload::revealsState)
+        ? List.of("no request that reads succeeded" + LONGER_RUN)
+        : List.of();
+  }
+
+  private static boolean neverAnswered(
+      Recording recording, Workload workload, Predicate<ObjectNode> kind) {
+    var ofKind = recording.history().stream().filter(one -> kind.test(one.input())).toList();
+    return !ofKind.isEmpty()
+        && ofKind.stream().noneMatch(one -> recording.isAnswered(one, workload));
   }
 
   static ObjectNode stats(History<ObjectNode, ObjectNode> history, ObjectNode stats) {

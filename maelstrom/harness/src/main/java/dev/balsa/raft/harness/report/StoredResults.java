@@ -11,7 +11,6 @@ import dev.balsa.raft.harness.workload.Findings;
 import dev.balsa.raft.harness.workload.Recording;
 import dev.balsa.raft.harness.workload.Verdict;
 import dev.balsa.raft.harness.workload.Workload;
-import dev.balsa.raft.harness.workload.Workloads;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -94,8 +93,15 @@ public final class StoredResults {
           Verdict.UNKNOWN,
           "the run's results.json reports that no requested fault happened; raise --time-limit");
     }
-    stored.warnings().forEach(report.putArray("warnings")::add);
-    stored.warnings().forEach(warning -> reasons.add("warning: " + warning));
+    if (details.has("limit")) {
+      reasons.add("note: " + details.get("limit").asText());
+    }
+    List<String> warnings = new ArrayList<>(stored.warnings());
+    if (unanswered.isEmpty()) {
+      warnings.addAll(Results.unobserved(recording, workload));
+    }
+    warnings.forEach(report.putArray("warnings")::add);
+    warnings.forEach(warning -> reasons.add("warning: " + warning));
     report.set("valid?", verdict.word());
   }
 
@@ -121,10 +127,7 @@ public final class StoredResults {
     } else if (answered < readers) {
       reasons.add(Results.missingFinalReads(answered, readers));
     }
-    Findings counted = judged.withFinalReads(answered, readers);
-    return answered == 0 && Workloads.KEY_VALUE.names().contains(stored.workload())
-        ? counted.withoutFinalReads()
-        : counted;
+    return judged.withFinalReads(answered, readers);
   }
 
   private void include(Verdict part, String reason) {

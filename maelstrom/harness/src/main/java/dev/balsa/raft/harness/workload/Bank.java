@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.balsa.raft.checker.History;
 import dev.balsa.raft.checker.workload.BankCheck;
 import dev.balsa.raft.harness.json.Json;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -61,8 +62,11 @@ final class Bank implements Workload {
   public Findings check(History<ObjectNode, ObjectNode> history) {
     Map<String, Long> opening = new TreeMap<>();
     accounts().forEach(account -> opening.put(account.asText(), BALANCE));
-    return Findings.of(
-        BankCheck.check(opening, Translation.of(history, this::input, Bank::balances)));
+    List<String> undecided = new ArrayList<>();
+    List<String> wrong =
+        BankCheck.check(
+            opening, Translation.of(history, this::input, Bank::balances), undecided::add);
+    return Findings.ofSums(history, wrong, undecided);
   }
 
   private BankCheck.Input input(ObjectNode request) {

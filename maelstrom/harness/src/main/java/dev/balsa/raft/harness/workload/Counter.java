@@ -5,6 +5,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.balsa.raft.checker.History;
 import dev.balsa.raft.checker.workload.CounterCheck;
 import dev.balsa.raft.harness.json.Json;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.random.RandomGenerator;
 
 /** Every acknowledged addition counts, and none counts twice: g-counter and pn-counter. */
@@ -47,8 +49,8 @@ final class Counter implements Workload {
 
   @Override
   public Findings check(History<ObjectNode, ObjectNode> history) {
-    return Findings.ofConvergence(
-        history,
+    List<String> undecided = new ArrayList<>();
+    List<String> wrong =
         CounterCheck.check(
             Translation.of(
                 history,
@@ -57,6 +59,8 @@ final class Counter implements Workload {
                         ? CounterCheck.Input.READ
                         : new CounterCheck.Input(request.get("delta").longValue()),
                 (request, answer) -> answer.path("value").asLong()),
-            Recording::isFinal));
+            Recording::isFinal,
+            undecided::add);
+    return Findings.ofSums(history, wrong, undecided);
   }
 }

@@ -4,7 +4,6 @@ package dev.balsa.raft.harness.workload;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.balsa.raft.checker.History;
-import dev.balsa.raft.checker.Outcome;
 import dev.balsa.raft.harness.json.Json;
 import java.util.List;
 
@@ -45,10 +44,17 @@ public record Findings(Verdict verdict, ObjectNode details, String picture) {
    * says nothing against the nodes.
    */
   static Findings ofConvergence(History<?, ?> history, List<String> wrong) {
-    if (history.stream().anyMatch(one -> Recording.isFinal(one) && one.outcome() == Outcome.OK)) {
+    if (Recording.hasFinalRead(history)) {
       return of(wrong);
     }
     return of(wrong.subList(1, wrong.size())).incomplete();
+  }
+
+  /** Of a check of sums. A lack of final reads gets its reason where those reads are counted. */
+  static Findings ofSums(History<?, ?> history, List<String> wrong, List<String> undecided) {
+    return Recording.hasFinalRead(history)
+        ? of(wrong).undecided(undecided)
+        : of(wrong).incomplete();
   }
 
   /** The same for a test that did not run its course: it may be invalid, but not valid. */
@@ -56,10 +62,12 @@ public record Findings(Verdict verdict, ObjectNode details, String picture) {
     return new Findings(verdict.and(Verdict.UNKNOWN), details, picture);
   }
 
-  /** For the checks of test-kv, which report the lack of any final read as their one error. */
-  public Findings withoutFinalReads() {
-    return details.path("error-count").asInt() == 1
-        ? new Findings(Verdict.UNKNOWN, details, picture)
+  /**
+   * The same if a check had to leave something open: a violation stands, but valid becomes unknown.
+   */
+  public Findings undecided(List<String> reasons) {
+    return verdict == Verdict.VALID && !reasons.isEmpty()
+        ? new Findings(Verdict.UNKNOWN, details.put("failure", reasons.get(0)), picture)
         : this;
   }
 

@@ -180,7 +180,7 @@ final class Kafka implements Workload {
     List<String> wrong = new ArrayList<>(KafkaCheck.check(records(history)));
     wrong.addAll(KafkaConsumers.check(history));
     wrong.addAll(CommittedOffsetsCheck.checkEventually(offsets(history), Recording::isFinal));
-    return Findings.of(wrong);
+    return Findings.of(wrong).undecided(KafkaConsumers.unchecked(history));
   }
 
   /** Messages need only be unique within their log. */

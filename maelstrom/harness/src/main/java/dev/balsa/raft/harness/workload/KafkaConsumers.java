@@ -8,6 +8,7 @@ import dev.balsa.raft.checker.Operation;
 import dev.balsa.raft.checker.Outcome;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -43,6 +44,38 @@ final class KafkaConsumers {
         .values()
         .forEach(check::inspectFinalPolls);
     return check.wrong;
+  }
+
+  /** What the final reads left out although they ended well, as in a history from another tool. */
+  static List<String> unchecked(History<ObjectNode, ObjectNode> history) {
+    var finals = history.stream().filter(Recording::isFinal).toList();
+    Map<Long, Outcome> last = new HashMap<>();
+    finals.forEach(one -> last.put(one.process(), one.outcome()));
+    if (!Set.of(Outcome.OK).equals(new HashSet<>(last.values()))
+        || finals.stream().anyMatch(Recording::isUnrecorded)) {
+      // The count of final reads already makes such a history unknown, with its own reason.
+      return List.of();
+    }
+    Map<String, NavigableSet<Long>> seen = new HashMap<>();
+    ofType("poll", history).stream().filter(Recording::isFinal).forEach(one -> collect(one, seen));
+    List<String> reasons = new ArrayList<>();
+    for (Operation<ObjectNode, ObjectNode> send : ofType("send", history)) {
+      String key = send.input().path("key").asText();
+      long offset = send.output().path("offset").asLong();
+      if (!log(seen, key).contains(offset)) {
+        reasons.add(
+            "no final poll asked for offset %d of %s, so its loss cannot be ruled out; poll every key from its beginning"
+                .formatted(offset, key));
+      }
+    }
+    finals.stream()
+        .filter(one -> isType("list_committed_offsets", one))
+        .forEach(one -> last.put(one.process(), one.outcome()));
+    if (last.values().stream().anyMatch(outcome -> outcome != Outcome.OK)) {
+      reasons.add(
+          "a final list_committed_offsets failed, so a lost commit cannot be ruled out; repeat it until it succeeds");
+    }
+    return reasons;
   }
 
   private static boolean isType(String type, Operation<ObjectNode, ObjectNode> one) {

@@ -108,6 +108,11 @@ final class LinearizableKeyValue implements Workload {
   }
 
   @Override
+  public boolean revealsState(ObjectNode request) {
+    return !request.get("type").textValue().equals("write");
+  }
+
+  @Override
   public Schema schema(ObjectNode request) {
     return isRead(request) ? Schema.any("value") : Schema.EMPTY;
   }

@@ -48,6 +48,11 @@ public record Recording(History<ObjectNode, ObjectNode> history, Map<Integer, Ob
     return operation.process() < 0;
   }
 
+  /** Whether any final read succeeded. */
+  static boolean hasFinalRead(History<?, ?> history) {
+    return history.stream().anyMatch(one -> isFinal(one) && one.outcome() == Outcome.OK);
+  }
+
   /** Whether an operation succeeded, but the stored history lacks its result. */
   public static boolean isUnrecorded(Operation<?, ?> operation) {
     return operation.outcome() == Outcome.OK && operation.output() == null;

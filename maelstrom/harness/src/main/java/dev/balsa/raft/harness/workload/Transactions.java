@@ -28,6 +28,10 @@ import java.util.random.RandomGenerator;
  * value is written once, so that whoever reads it is known to have read that write.
  */
 final class Transactions implements Workload {
+  private static final String REGISTER_LIMIT =
+      "reads of registers do not show the order of all writes, so the checker misses some"
+          + " violations; txn-list-append does not have this limit";
+
   private final boolean ofLists;
   private final Settings settings;
   private final List<Long> keys = new ArrayList<>();
@@ -77,6 +81,11 @@ final class Transactions implements Workload {
       }
     }
     return true;
+  }
+
+  @Override
+  public boolean revealsState(ObjectNode request) {
+    return request.get("txn").valueStream().anyMatch(step -> step.get(0).asText().equals("r"));
   }
 
   @Override
@@ -139,6 +148,9 @@ final class Transactions implements Workload {
     anomalies.forEach(anomaly -> kinds.add(anomaly.kind().toString()));
     kinds.forEach(findings.details().putArray("anomaly-types")::add);
     findings.details().put("consistency-model", settings.consistency().name());
+    if (!ofLists && findings.verdict() == Verdict.VALID) {
+      findings.details().put("limit", REGISTER_LIMIT);
+    }
     ConsistencyModel sufficient = settings.consistency().strongest();
     if (findings.verdict() == Verdict.VALID
         && anomalies.stream().anyMatch(anomaly -> sufficient.forbids(anomaly.kind()))) {

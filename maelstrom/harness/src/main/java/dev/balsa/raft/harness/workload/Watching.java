@@ -116,6 +116,10 @@ final class Watching implements Workload {
       }
     }
     List<Watch> all = watches.values().stream().map(Heard::watch).toList();
+    if (!Recording.hasFinalRead(history)) {
+      // No watch was given the time to catch up, so the latest revisions may be unreported.
+      last = Math.min(last, all.stream().mapToLong(Watch::told).max().orElse(0));
+    }
     wrong.addAll(WatchCheck.check(written, all, FIRST_REVISION, last, compactions.last()));
     Findings findings = Findings.of(wrong);
     findings.details().put("compacted-watches", compacted.size());

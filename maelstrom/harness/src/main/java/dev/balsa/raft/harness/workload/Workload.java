@@ -27,6 +27,11 @@ public interface Workload {
   /** Whether a request changes nothing: without an answer, it is as if it had not been made. */
   boolean isReadOnly(ObjectNode request);
 
+  /** Whether the answer to a request can contradict other operations. */
+  default boolean revealsState(ObjectNode request) {
+    return true;
+  }
+
   /** What every node is asked at the end, when all faults are over; null if there is nothing. */
   default ObjectNode finalRead() {
     return null;
