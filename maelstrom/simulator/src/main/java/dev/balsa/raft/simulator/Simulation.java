@@ -252,7 +252,7 @@ public final class Simulation<R> {
    * @return what happened, in figures
    * @throws SimulationFailure at the first seed in which a promise was broken
    * @throws IllegalStateException if every seed is {@linkplain SimulationReport#undecided
-   *     undecided}. If only some are, the report counts them
+   *     undecided}. If only some are, the report counts them, and a warning goes to standard error
    */
   public SimulationReport check() {
     return check(this::run);
@@ -266,6 +266,12 @@ public final class Simulation<R> {
           "no history was checked: the search for a linearization ran out of budget in every seed ("
               + report.seeds()
               + " run); override Model.key and Model.isReadOnly, or use fewer clients or a shorter duration");
+    }
+    if (report.undecided() > 0) {
+      // Most tests drop the report, and would pass without a word.
+      System.err.printf(
+          "warning: %s of %s seeds are undecided, so their histories may be wrong; override Model.key and Model.isReadOnly, or use fewer clients or a shorter duration%n",
+          report.undecided(), report.seeds());
     }
     return report;
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,10 +9,14 @@ import dev.balsa.raft.checker.Budget;
 import dev.balsa.raft.simulator.tool.BuiltIn;
 import dev.balsa.raft.simulator.tool.Ledger;
 import dev.balsa.raft.simulator.tool.LedgerService;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** A search that runs out of budget is not taken for a pass. */
+@Isolated
 class UndecidedSearchTest {
   private static Simulation<?> exhausted(Simulation<?> simulation) {
     return simulation
@@ -31,6 +36,20 @@ class UndecidedSearchTest {
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("no history was checked")
         .hasMessageContaining("Model.key");
+  }
+
+  @Test
+  void checkWarnsIfSomeHistoriesWereNotChecked() {
+    Simulation<?> decided = exhausted(Simulation.of(new LedgerService(Ledger::new)));
+    ByteArrayOutputStream printed = new ByteArrayOutputStream();
+    PrintStream original = System.err;
+    System.setErr(new PrintStream(printed, true, UTF_8));
+    try {
+      decided.seeds(2).check(seed -> (seed == 1 ? withRetries() : decided).run(1));
+    } finally {
+      System.setErr(original);
+    }
+    assertThat(printed.toString(UTF_8)).contains("1 of 2 seeds are undecided");
   }
 
   @Test

@@ -33,7 +33,8 @@ public final class Explore {
         --no-change              no change of membership; else that member 1 is removed
         --late-applies           the state machine takes its time
         --one-entry-per-append   every entry is sent by itself
-      Exit code 0: nothing is broken; 1: something is, with the story; 2: wrong usage.
+      Exit code 0: no violation in the visited states, and the output says whether those are all;
+      1: a violation, with its trace; 2: wrong usage.
       """;
 
   private static final MembershipChange[] REMOVAL = {MembershipChange.none().remove(1)};

@@ -36,12 +36,16 @@ final class Explorer {
     @Override
     public String toString() {
       return "%,d states, %,d transitions, depth %d, frontier %,d%s"
-          .formatted(
-              states,
-              transitions,
-              depth,
-              frontier,
-              violation == null ? "" : "\n" + violation + "\n  " + String.join("\n  ", story));
+          .formatted(states, transitions, depth, frontier, conclusion());
+    }
+
+    private String conclusion() {
+      if (violation != null) {
+        return "\n" + violation + "\n  " + String.join("\n  ", story);
+      }
+      return frontier == 0
+          ? "\ncomplete: no violation in any state of this model"
+          : "\nincomplete: no violation so far, but the rest of this model is unknown; raise --states, or choose a smaller model";
     }
   }
 

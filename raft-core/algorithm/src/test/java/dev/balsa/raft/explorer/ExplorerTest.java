@@ -48,6 +48,7 @@ class ExplorerTest {
     Explorer.Result result = Explorer.explore(bounds, Long.MAX_VALUE);
     assertThat(result.violation()).as(result.toString()).isNull();
     assertThat(result.frontier()).isZero();
+    assertThat(result.toString()).contains("\ncomplete");
     assertThat(result.states()).isGreaterThan(500);
   }
 
@@ -60,6 +61,7 @@ class ExplorerTest {
           Explorer.explore(Explore.standard(), prologue, 200_000, progress -> {});
       assertThat(result.violation()).as(result.toString()).isNull();
       assertThat(result.frontier()).isPositive();
+      assertThat(result.toString()).contains("\nincomplete");
     }
   }
 
