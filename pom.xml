@@ -1053,6 +1053,18 @@
         <module>examples/bench/peers</module>
       </modules>
     </profile>
+    <!-- The tool behind .ci/mixed. -->
+    <profile>
+      <id>mixed</id>
+      <activation>
+        <property>
+          <name>balsa.mixed</name>
+        </property>
+      </activation>
+      <modules>
+        <module>.ci/mixed.d</module>
+      </modules>
+    </profile>
     <!-- mvn -Prelease deploy: writes what Maven Central requires to a local directory. Uploads nothing. -->
     <profile>
       <id>release</id>

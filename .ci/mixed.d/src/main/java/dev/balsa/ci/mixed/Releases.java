@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.ci.mixed;
+
+import dev.balsa.raft.simulator.host.Machine;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Knows the release of the simulated process that is running. The merged classes call it. Outside a
+ * process, as in the simulator's own use of the library, the release is the new one.
+ *
+ * <p><b>Threads.</b> One simulation at a time in a JVM.
+ */
+@NullMarked
+public final class Releases {
+  /** {@code old}, {@code new}, or {@code mixed}, where each start of a process draws one. */
+  public static final String MODE = System.getProperty("balsa.releases", "mixed");
+
+  /** How much of one release has run in this JVM. */
+  public static final class Usage {
+    public long starts;
+
+    /** Calls of the methods that differ between the releases. */
+    public long calls;
+  }
+
+  public static final Usage OLD = new Usage();
+  public static final Usage NEW = new Usage();
+
+  private record Start(int boot, boolean isOld) {}
+
+  private static final Map<Machine, Start> latestStarts = new HashMap<>();
+  private static final Deque<Boolean> callers = new ArrayDeque<>();
+  private static boolean isOld;
+  private static Consumer<Machine> onOldStart = machine -> {};
+
+  private Releases() {}
+
+  /** Forgets the previous seed. The listener gets each machine that starts the old release. */
+  public static void beginSeed(Consumer<Machine> listener) {
+    latestStarts.clear();
+    onOldStart = listener;
+  }
+
+  /** The ids of the machines whose latest process in this seed was of the old release. */
+  public static List<Long> oldMachines() {
+    return latestStarts.entrySet().stream()
+        .filter(start -> start.getValue().isOld())
+        .map(start -> start.getKey().id())
+        .sorted()
+        .toList();
+  }
+
+  /** Wraps each action that {@link Machine#run} gets, so that it runs as the process's release. */
+  public static Runnable inProcess(Machine machine, Runnable action) {
+    return () -> {
+      enter(startOf(machine).isOld());
+      try {
+        action.run();
+      } finally {
+        leave();
+      }
+    };
+  }
+
+  private static Start startOf(Machine machine) {
+    Start start = latestStarts.get(machine);
+    if (start == null || start.boot() != machine.boot()) {
+      // A fork takes no number from the machine's generator, so the rest of the seed is unchanged.
+      boolean drawsOld = machine.chance().fork("release", machine.boot()).oneIn(2);
+      start = new Start(machine.boot(), MODE.equals("mixed") ? drawsOld : MODE.equals("old"));
+      latestStarts.put(machine, start);
+      (start.isOld() ? OLD : NEW).starts++;
+      if (start.isOld()) {
+        onOldStart.accept(machine);
+      }
+    }
+    return start;
+  }
+
+  public static boolean isOld() {
+    return isOld;
+  }
+
+  /** Counts a call of a method that differs, and returns the argument. */
+  public static boolean count(boolean runsOld) {
+    (runsOld ? OLD : NEW).calls++;
+    return runsOld;
+  }
+
+  /** What follows runs as this release, until the matching {@link #leave}. */
+  public static void enter(boolean old) {
+    callers.push(isOld);
+    isOld = old;
+  }
+
+  public static void leave() {
+    isOld = callers.pop();
+  }
+}

@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.tool;
+
+import dev.balsa.ci.mixed.Exemption;
+import dev.balsa.ci.mixed.Releases;
+import dev.balsa.raft.simulator.Profile;
+import dev.balsa.raft.simulator.SeedResult;
+import java.io.PrintWriter;
+import java.lang.reflect.RecordComponent;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.NullMarked;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/**
+ * Runs seeds on the merged classes; {@code .ci/mixed --help} explains the options. It is in the
+ * simulator's package so that it can use the search and the summary of {@code simulate}.
+ */
+@NullMarked
+@Command(name = "mixed")
+public final class MixedSearch implements Callable<Integer> {
+  private static final Duration HANG_TIMEOUT = Duration.ofMinutes(10);
+  private static final List<String> ALL = List.of("all");
+  private static final String RELEASE = System.getProperty("balsa.release", "unknown");
+
+  @Option(names = {"--seed", "--first-seed"})
+  private long firstSeed = 1;
+
+  @Option(names = "--seeds")
+  private long seeds = 1;
+
+  @Option(names = "--seconds")
+  private long seconds;
+
+  @Option(names = "--profile", split = ",")
+  private List<String> profiles = ALL;
+
+  @Option(names = "--duration")
+  private long duration;
+
+  @Option(names = "--until-failure")
+  private boolean stopsAtFailure;
+
+  @Option(names = "--trace")
+  private boolean printsTrace;
+
+  @Option(names = "--hashes")
+  private boolean printsHashes;
+
+  private final PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
+  private final Map<Exemption, Long> exempted = new EnumMap<>(Exemption.class);
+  private final TimeShares shares;
+
+  /** Empty if all profiles share the time. */
+  private List<Profile> inTurn = List.of();
+
+  private long seedsWithBoth;
+  private boolean hasFailed;
+
+  private MixedSearch(long rotation) {
+    shares = new TimeShares(rotation, System::nanoTime);
+  }
+
+  public static void main(String[] arguments) {
+    // Searches with other arguments begin with other profiles.
+    System.exit(new CommandLine(new MixedSearch(List.of(arguments).hashCode())).execute(arguments));
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    try {
+      inTurn = profiles.equals(ALL) ? List.of() : profiles.stream().map(Profile::named).toList();
+    } catch (IllegalArgumentException e) {
+      System.err.println("mixed: " + e.getMessage());
+      return CommandLine.ExitCode.USAGE;
+    }
+    long end = System.nanoTime() + Duration.ofSeconds(seconds).toNanos();
+    boolean hasPassed =
+        new TimedSearch(out, this::run, seed -> profile(seed).name(), this::replay, shares::onEnded)
+            .run(
+                firstSeed,
+                1,
+                seed ->
+                    !(stopsAtFailure && hasFailed)
+                        && (seconds > 0 ? System.nanoTime() - end < 0 : seed - firstSeed < seeds),
+                seconds > 0 ? HANG_TIMEOUT.plusSeconds(seconds) : HANG_TIMEOUT.multipliedBy(seeds));
+    return reportReleases() && hasPassed ? 0 : 1;
+  }
+
+  private Profile profile(long seed) {
+    return inTurn.isEmpty()
+        ? shares.profileOf(seed)
+        : inTurn.get((int) ((seed - firstSeed) % inTurn.size()));
+  }
+
+  private Subject subject(long seed) {
+    Profile profile = profile(seed);
+    Duration limit = Duration.ofSeconds(Math.max(60, seconds));
+    return new Subject(
+        profile,
+        seed,
+        duration > 0 ? Duration.ofSeconds(duration) : TimeShares.duration(profile, limit),
+        null);
+  }
+
+  private SeedResult run(long seed) {
+    Exemption.OldStarts old = new Exemption.OldStarts();
+    Releases.beginSeed(old::add);
+    long oldStarts = Releases.OLD.starts;
+    long newStarts = Releases.NEW.starts;
+    Subject subject = subject(seed);
+    SeedResult result = subject.run(subject.faults(), printsTrace ? out::println : null);
+    if (Releases.OLD.starts > oldStarts && Releases.NEW.starts > newStarts) {
+      seedsWithBoth++;
+    }
+    if (printsHashes) {
+      out.println(seed + " " + result.traceHash());
+    }
+    if (result.violation() == null) {
+      return result;
+    }
+    Exemption exemption = Exemption.of(result.violation(), RELEASE, old).orElse(null);
+    if (exemption == null) {
+      hasFailed = true;
+      out.println("at the end of seed " + seed + ", these were old: " + Releases.oldMachines());
+      return result;
+    }
+    exempted.merge(exemption, 1L, Long::sum);
+    out.printf("exempted %s, seed %s: %s%n", subject.profile().name(), seed, exemption);
+    return withoutViolation(result);
+  }
+
+  private static SeedResult withoutViolation(SeedResult result) {
+    RecordComponent[] components = SeedResult.class.getRecordComponents();
+    Class<?>[] types = new Class<?>[components.length];
+    Object[] values = new Object[components.length];
+    try {
+      for (int i = 0; i < components.length; i++) {
+        types[i] = components[i].getType();
+        if (!components[i].getName().equals("violation")) {
+          values[i] = components[i].getAccessor().invoke(result);
+        }
+      }
+      return SeedResult.class.getConstructor(types).newInstance(values);
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError("cannot copy a SeedResult", e);
+    }
+  }
+
+  private String replay(long seed) {
+    Subject subject = subject(seed);
+    return "replay with: .ci/mixed --release %s --run %s --seed %s --profile %s --duration %s"
+        .formatted(
+            RELEASE, Releases.MODE, seed, subject.profile().name(), subject.duration().toSeconds());
+  }
+
+  /** Returns whether each release that was to run has run. */
+  private boolean reportReleases() {
+    exempted.forEach((why, count) -> out.printf("ended early in %s seeds: %s%n", count, why));
+    out.printf(
+        "starts: old %s, new %s; calls of methods that differ: old %s, new %s;"
+            + " seeds with both releases %s; exemptions for the old release %s%n",
+        Releases.OLD.starts,
+        Releases.NEW.starts,
+        Releases.OLD.calls,
+        Releases.NEW.calls,
+        seedsWithBoth,
+        exempted.values().stream().mapToLong(Long::longValue).sum());
+    if (Releases.MODE.equals("mixed") && seedsWithBoth == 0) {
+      out.println("FAILED: no seed ran both releases; run more seeds");
+      return false;
+    }
+    return true;
+  }
+}
