@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -112,6 +113,7 @@ public final class TestCluster implements AutoCloseable {
   public Supplier<Total> shardMachines = Total::new;
   public Consumer<Members> beforeStart = founders -> {};
   public Consumer<NodeOptions.Builder> options = defaults -> {};
+  public Function<Path, WalConfig> logs = path -> WalConfig.of(path).withSegmentBytes(1 << 20);
   public LongFunction<NodeListener> listeners = host -> NodeListener.NONE;
 
   /** If set, the founders of a single group read this clock. */
@@ -174,7 +176,7 @@ public final class TestCluster implements AutoCloseable {
             .self(id)
             .options(options)
             .listener(listeners.apply(id))
-            .storage(Wal.in(WalConfig.of(directory.resolve("host" + id)).withSegmentBytes(1 << 20)))
+            .storage(Wal.in(logs.apply(directory.resolve("host" + id))))
             .transport(NettyTransport.builder().bind(it.peerAddress).build());
     if (isPreset) {
       builder.preset();

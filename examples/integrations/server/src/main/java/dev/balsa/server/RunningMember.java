@@ -7,6 +7,7 @@ import static dev.balsa.server.settings.Setting.IMPORT_FROM;
 import static dev.balsa.server.settings.Setting.MANAGEMENT_BIND;
 import static dev.balsa.server.settings.Setting.PODS_ADDRESS;
 import static dev.balsa.server.settings.Setting.REMOTE_BIND;
+import static dev.balsa.server.settings.Setting.REMOTE_HTTP_BIND;
 import static dev.balsa.server.settings.SettingException.require;
 
 import dev.balsa.micrometer.BalsaMetrics;
@@ -207,11 +208,16 @@ final class RunningMember implements AutoCloseable {
    */
   private void requireFreePorts() throws IOException {
     try (ServerSocket peer = new ServerSocket();
-        ServerSocket clients = new ServerSocket()) {
+        ServerSocket clients = new ServerSocket();
+        ServerSocket http = new ServerSocket()) {
       bind(peer, factory.bindProperty(), factory.bind());
       String address = settings.text(REMOTE_BIND);
       if (address != null) {
         bind(clients, REMOTE_BIND.property(), address);
+      }
+      String httpBind = settings.text(REMOTE_HTTP_BIND);
+      if (httpBind != null) {
+        bind(http, REMOTE_HTTP_BIND.property(), httpBind);
       }
     }
   }

@@ -171,6 +171,7 @@ record BalsaProperties(
    * The gRPC port for clients and balsa-admin.
    *
    * @param bind Listen address, as host:port. Without one, the port is not opened.
+   * @param httpBind Listen address for commands and queries in plain HTTP, as host:port.
    * @param advertise Address at which clients reach this host. By default the listen address.
    * @param sslBundle SSL bundle with this server's key and the CAs of the clients, for mutual TLS.
    * @param clientSslBundle SSL bundle of the RemoteClient bean, with a client's key and the CAs of
@@ -193,6 +194,7 @@ record BalsaProperties(
    */
   record Remote(
       @Nullable String bind,
+      @Nullable String httpBind,
       @Nullable String advertise,
       @Nullable String sslBundle,
       @Nullable String clientSslBundle,
@@ -211,6 +213,7 @@ record BalsaProperties(
       @Nullable Long defaultShard) {
     Remote {
       bind = Syntax.unquoted(bind);
+      httpBind = Syntax.unquoted(httpBind);
       advertise = Syntax.unquoted(advertise);
       sslBundle = Syntax.unquoted(sslBundle);
       clientSslBundle = Syntax.unquoted(clientSslBundle);

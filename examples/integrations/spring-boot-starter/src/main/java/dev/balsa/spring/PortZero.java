@@ -26,6 +26,7 @@ import org.springframework.core.env.MapPropertySource;
 final class PortZero implements ApplicationContextInitializer<ConfigurableApplicationContext> {
   private static final String MEMBERS = "balsa.members";
   private static final String REMOTE = "balsa.remote.bind";
+  private static final String HTTP = "balsa.remote.http-bind";
 
   @Override
   public void initialize(ConfigurableApplicationContext context) {
@@ -35,7 +36,7 @@ final class PortZero implements ApplicationContextInitializer<ConfigurableApplic
 
   private static void replace(ConfigurableEnvironment environment) {
     Map<String, Object> replaced = new HashMap<>();
-    for (String name : List.of(MEMBERS, REMOTE)) {
+    for (String name : List.of(MEMBERS, REMOTE, HTTP)) {
       List<String> values = addresses(environment, name);
       if (values.size() == 1) {
         ListenAddress.withFreePort(values.get(0)).ifPresent(value -> replaced.put(name, value));

@@ -243,11 +243,14 @@ final class MeteredCall<I, O> extends SimpleForwardingServerCall<I, O> {
    * A plain gRPC client has no back pressure of its own, so a refusal for load says how to get it.
    */
   StatusRuntimeException statusOf(Failure failure) {
+    if (delegate() instanceof HttpCall http) {
+      http.failure = failure;
+    }
     boolean needsAdvice = isUnary && isData() && failure.getReason().equals("OVERLOADED");
     return Failures.toStatus(
         needsAdvice
             ? failure.toBuilder()
-                .setDetail(failure.getDetail() + ServerConnection.BURST_ADVICE)
+                .setDetail(failure.getDetail() + GrpcConnection.BURST_ADVICE)
                 .build()
             : failure);
   }

@@ -27,6 +27,7 @@ final class PortMeters {
   final LongAdder evictions = new LongAdder();
   final LongAdder connectionsRefused = new LongAdder();
   final AtomicInteger connections = new AtomicInteger();
+  final AtomicInteger httpConnections = new AtomicInteger();
   final HostMetrics.Recorder requestNanos = new HostMetrics.Recorder();
   private final LongAdder served = new LongAdder();
   private final LongAdder refused = new LongAdder();
@@ -117,7 +118,8 @@ final class PortMeters {
         "Connections closed at maxConnections",
         connectionsRefused);
     counter(to, "evictions", "connections", "Slow clients disconnected", evictions);
-    gauge(to, "connections", "connections", "Open client connections", connections::get);
+    LongSupplier open = () -> connections.get() + httpConnections.get();
+    gauge(to, "connections", "connections", "Open client connections", open);
     gauge(to, "requests_in_flight", "requests", "Commands and queries running", inFlight::count);
     gauge(to, "watches", "requests", "Watches that wait for a change", watches::count);
     gauge(to, "watch_bytes", "bytes", "Memory charged to watches", watches::bytes);

@@ -25,7 +25,7 @@ class SilentClientTest extends RemoteFixture {
   @Test
   void aFailedKeepAliveClosesAConnectionWithAnOpenCall() throws Exception {
     var negotiator =
-        ServerConnection.negotiator(
+        GrpcConnection.negotiator(
             InternalProtocolNegotiators.serverPlaintext(),
             new MemoryBudget(1 << 20, 1024),
             new PortMeters(null));

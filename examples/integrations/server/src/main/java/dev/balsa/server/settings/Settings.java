@@ -27,12 +27,16 @@ public final class Settings {
   /** The service's own settings, by their {@linkplain Setting#plain plain} names. */
   private final Map<String, String> appTexts;
 
+  private final @Nullable String optionalHttpBind;
+
   /** Takes parsed values, with sizes in bytes, and adds the defaults. */
   public Settings(Map<Setting, Object> given) {
-    this(given, Map.of());
+    this(given, Map.of(), null);
   }
 
-  Settings(Map<Setting, Object> given, Map<String, String> appTexts) {
+  Settings(
+      Map<Setting, Object> given, Map<String, String> appTexts, @Nullable String optionalHttpBind) {
+    this.optionalHttpBind = optionalHttpBind;
     this.appTexts = Map.copyOf(appTexts);
     for (Setting each : Setting.values()) {
       if (!each.defaultText.isEmpty()) {
@@ -51,6 +55,11 @@ public final class Settings {
     require(
         isApp(name), name, "is not one of the service's own settings; begin its name with app.");
     return Optional.ofNullable(appTexts.get(Setting.plain(name)));
+  }
+
+  /** Where {@code dev} serves plain HTTP if it can, although no setting asks for it. */
+  public Optional<String> optionalHttpBind() {
+    return Optional.ofNullable(optionalHttpBind);
   }
 
   public Optional<Object> find(Setting setting) {

@@ -27,6 +27,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -61,6 +62,7 @@ public final class SettingsReader {
 
   private final Map<Setting, String> texts = new EnumMap<>(Setting.class);
   private final Map<String, String> appTexts = new HashMap<>();
+  private @Nullable String optionalHttpBind;
 
   private SettingsReader() {}
 
@@ -78,6 +80,7 @@ public final class SettingsReader {
     }
     reader.chooseFreePorts();
     if (reader.parse().isOn(DEV)) {
+      reader.optionalHttpBind = DevMode.optionalHttpBind(reader.texts);
       DevMode.addDefaults(reader.texts);
       DevMode.check(reader.parse());
     }
@@ -256,7 +259,7 @@ public final class SettingsReader {
                   .formatted(printable(text), setting.name()));
           values.put(setting, naming(setting.property(), () -> setting.syntax.parse(text)));
         });
-    return new Settings(values, appTexts);
+    return new Settings(values, appTexts, optionalHttpBind);
   }
 
   private static Name known(String name) {
