@@ -94,7 +94,8 @@ class HttpLimitsTest extends RemoteFixture {
   @Test
   void aRequestThatIsCutOffNeverRuns() throws Exception {
     start(server -> server);
-    for (String part : List.of(command("Content-Length: 2") + "1", command(CHUNKED) + "1\r\n1\r\n")) {
+    for (String part :
+        List.of(command("Content-Length: 2") + "1", command(CHUNKED) + "1\r\n1\r\n")) {
       RawHttp http = connect().send(part);
       await(() -> memory() > 0);
       http.close();
@@ -161,7 +162,8 @@ class HttpLimitsTest extends RemoteFixture {
       assertThat(stalled).hasSizeLessThan(40);
     }
     assertThat(memory()).isBetween((long) MAX_BYTES, 40L << 20);
-    assertThat(DataGrpc.newBlockingStub(channel(host.server)).call(add(0).build()).getIndex()).isPositive();
+    assertThat(DataGrpc.newBlockingStub(channel(host.server)).call(add(0).build()).getIndex())
+        .isPositive();
     await(
         () -> {
           try (RawHttp http = new RawHttp(host.server)) {

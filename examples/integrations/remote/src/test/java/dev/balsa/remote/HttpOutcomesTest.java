@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
-import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
 import static dev.balsa.raft.waiting.Waits.DEADLINE;
 import static dev.balsa.raft.waiting.Waits.await;
 import static dev.balsa.raft.waiting.Waits.awaitValue;
@@ -11,6 +10,7 @@ import static dev.balsa.remote.RawHttp.post;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.node.HaltedEntry;
 import dev.balsa.raft.spi.CallTracer;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.raft.wal.fs.FileSystem;
@@ -75,7 +75,8 @@ class HttpOutcomesTest extends RemoteFixture {
     var release = blockApply();
     RawHttp http = connect();
     var keyed =
-        http.call(post(ADD, "5", KEY, "Balsa-Timeout-Ms: 2000")).assertProblem(500, "TIMED_OUT", "");
+        http.call(post(ADD, "5", KEY, "Balsa-Timeout-Ms: 2000"))
+            .assertProblem(500, "TIMED_OUT", "");
     assertThat(keyed.get("retryable").getAsBoolean()).isTrue();
     assertThat(keyed.get("remedy").getAsString()).contains("the same Idempotency-Key");
     release.complete(null);
@@ -83,8 +84,6 @@ class HttpOutcomesTest extends RemoteFixture {
     assertThat(repeat.ok()).isEqualTo("\"5\"");
     assertThat(repeat.headers()).containsKey("Idempotent-Replayed");
 
-    http.call(post("/queries/String", "\"total\"", "Balsa-Min-Index: 999", "Balsa-Timeout-Ms: 50"))
-        .assertProblem(503, "TIMED_OUT", "");
     release = blockApply();
     var unkeyed =
         http.call(post(ADD, "5", MAY_REPEAT, "Balsa-Timeout-Ms: 2000"))
@@ -92,6 +91,8 @@ class HttpOutcomesTest extends RemoteFixture {
     assertThat(unkeyed.get("retryable").getAsBoolean()).isFalse();
     release.complete(null);
     await(() -> metric(host.server, "memory_bytes") == 0);
+    http.call(post("/queries/String", "\"total\"", "Balsa-Min-Index: 999", "Balsa-Timeout-Ms: 50"))
+        .assertProblem(503, "TIMED_OUT", "");
   }
 
   @Test
@@ -110,11 +111,18 @@ class HttpOutcomesTest extends RemoteFixture {
 
   @Test
   void aHaltedGroupRefusesWithoutInvitingARetry() throws Exception {
-    start(server -> server.authorizer(Authorizer.ALLOW_ALL));
+    cluster.options = options -> options.requestTimeout(DEADLINE);
+    cluster.start(
+        directory,
+        3,
+        false,
+        server -> server.httpBind("127.0.0.1:0").authorizer(Authorizer.ALLOW_ALL));
+    host = cluster.host(1);
+    await(() -> host.node.status().membership().featureLevel() >= 3);
     RawHttp http = connect();
     http.call(post(ADD, "1", MAY_REPEAT)).ok();
     http.call(post(ADD, "" + Long.MAX_VALUE, KEY)).assertProblem(500, "OUTCOME_UNKNOWN", "");
-    await(() -> host.node.haltScope().isPresent());
+    await(() -> host.node.haltScope().orElse(null) == HaltedEntry.Scope.GROUP);
     http.call(post(ADD, "1", "Idempotency-Key: b")).assertProblem(409, "HALTED", "is halted");
     http.call(TOTAL).assertProblem(409, "HALTED", "is halted");
     host.node.skipEntry(host.node.haltedEntry().orElseThrow().index(), Set.of()).get();
@@ -128,9 +136,10 @@ class HttpOutcomesTest extends RemoteFixture {
     RawHttp http = connect();
     isDiskFull = true;
     long applied = 0;
-    Reply last;
-    while ((last = http.call(post(ADD, "1", "Idempotency-Key: " + applied))).status() == 200) {
+    Reply last = http.call(post(ADD, "1", "Idempotency-Key: 0"));
+    while (last.status() == 200) {
       applied++;
+      last = http.call(post(ADD, "1", "Idempotency-Key: " + applied));
     }
     last.assertProblem(503, "STORAGE_FULL", "");
     assertThat(http.call(TOTAL).ok()).isEqualTo("\"" + applied + "\"");
@@ -211,7 +220,10 @@ class HttpOutcomesTest extends RemoteFixture {
 
               @Override
               public void end(
-                  long nanos, Map<String, Object> attributes, List<CallTracer.Event> events, String failure) {
+                  long nanos,
+                  Map<String, Object> attributes,
+                  List<CallTracer.Event> events,
+                  String failure) {
                 spans.add(String.join(" ", side.name(), name, parent, failure));
               }
             };
@@ -222,7 +234,8 @@ class HttpOutcomesTest extends RemoteFixture {
     connect().call(post("/queries/String", "\"total\"", "traceparent: " + parent)).ok();
     assertThat(spans)
         .containsExactly(
-            "SERVER command Long " + parent + " DECLINED", "SERVER query String " + parent + " null");
+            "SERVER command Long " + parent + " DECLINED",
+            "SERVER query String " + parent + " null");
   }
 
   private RawHttp connect(TestCa issuer, String subject, TestCa trusted) throws Exception {
@@ -242,7 +255,8 @@ class HttpOutcomesTest extends RemoteFixture {
                 .reloadingTls(() -> own.get().keyManager(), () -> own.get().trustManager())
                 .authorizer(
                     (caller, action, group) ->
-                        action == Action.QUERY || caller.commonName().orElseThrow().equals("writer")));
+                        action == Action.QUERY
+                            || caller.commonName().orElseThrow().equals("writer")));
     RawHttp writer = connect(ca, "CN=writer", ca);
     writer.call(post(ADD, "1", KEY, "Host: service.example")).ok();
     writer.call(head("GET /queries", "Origin: null")).assertProblem(403, "PERMISSION_DENIED", "");
@@ -309,7 +323,8 @@ class HttpOutcomesTest extends RemoteFixture {
     awaitInFlight(40);
     light.send(post(ADD, "0", MAY_REPEAT, "Balsa-Timeout-Ms: 120000"));
     awaitInFlight(41);
-    RawHttp leaver = connect(ca, "CN=batch", ca).send(post(ADD, "1000", MAY_REPEAT, "Balsa-Timeout-Ms: 120000"));
+    RawHttp leaver =
+        connect(ca, "CN=batch", ca).send(post(ADD, "1000", MAY_REPEAT, "Balsa-Timeout-Ms: 120000"));
     awaitInFlight(42);
     leaver.close();
     await(() -> metric(host.server, "connections") == 41);

@@ -126,6 +126,10 @@ class BalsaServerTest extends Servers {
         "--import-from=pom.xml|balsa.import-from: needs a state machine with a database",
         "--id= --members= --pods.address=127.0.0.1:1{ordinal} --pods.name=total-x|does not end in an ordinal",
         "--machine-dir=pom.xml|balsa.machine-dir: pom.xml is a file",
+        "--remote.http-bind=7500|balsa.remote.http-bind: must be host:port",
+        "--remote.http-bind=0.0.0.0:7|balsa.remote.http-bind: 0.0.0.0:7 is not a loopback address",
+        "--remote.bind= --remote.http-bind=127.0.0.1:7|needs balsa.remote.bind",
+        "--dev --remote.plaintext --remote.http-bind=0.0.0.0:7|runs only on loopback",
         "--dev --join=127.0.0.1:7|runs a single member",
         "--dev --remote.bind=0.0.0.0:7|runs only on loopback"
       })

@@ -22,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -161,6 +162,19 @@ class SettingsReaderTest {
     for (Setting each : Setting.values()) {
       assertThat(page).contains("`" + each.key + "`");
     }
+  }
+
+  @Test
+  void devOffersPlainHttpOnlyIfNoSettingNamesTheClientsPorts() {
+    assertThat(optionalHttpBind("--dev")).contains("127.0.0.1:7501");
+    assertThat(optionalHttpBind()).isEmpty();
+    assertThat(optionalHttpBind("--dev", "--remote.bind=127.0.0.1:7202")).isEmpty();
+    assertThat(optionalHttpBind("--dev", "--remote.http-bind=127.0.0.1:7501")).isEmpty();
+  }
+
+  private static Optional<String> optionalHttpBind(String... arguments) {
+    return SettingsReader.read(Map.of(), Map.of(), SettingsReader.arguments(arguments))
+        .optionalHttpBind();
   }
 
   @Test
