@@ -18,7 +18,7 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     versionProvider = Bench.Version.class,
     synopsisSubcommandLabel =
-        "day | lasting | overload | core | wal | library | groups | state | copy | check | heap | transfer | watch | cluster | cold-start | start | memory | links | failover | restart",
+        "day | lasting | overload | http | core | wal | library | groups | state | copy | check | heap | transfer | watch | cluster | cold-start | start | memory | links | failover | restart",
     subcommands = {
       CheckCommand.class,
       ClusterCommand.class,
@@ -32,6 +32,7 @@ import picocli.CommandLine.Spec;
       FailoverCommand.class,
       GroupsCommand.class,
       HeapCommand.class,
+      HttpCommand.class,
       LastingCommand.class,
       LibraryCommand.class,
       LinksCommand.class,
@@ -81,7 +82,7 @@ public final class Bench implements Runnable {
   public void run() {
     throw new ParameterException(
         spec.commandLine(),
-        "say what to measure: day, lasting, overload, core, wal, library, groups, state, copy, check, heap, watch, cluster, cold-start,"
+        "say what to measure: day, lasting, overload, http, core, wal, library, groups, state, copy, check, heap, watch, cluster, cold-start,"
             + " start, memory, links, failover or restart");
   }
 

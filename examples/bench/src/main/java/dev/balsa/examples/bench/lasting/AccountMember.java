@@ -13,7 +13,7 @@ import org.jspecify.annotations.NullMarked;
 
 /** A server of an account. Its arguments are the id, its directory, and then settings. */
 @NullMarked
-final class AccountMember implements Questions.Handler {
+public final class AccountMember implements Questions.Handler {
   private final BalsaServer<Account.Change, Long, Account> server;
 
   private AccountMember(String[] arguments) throws IOException {

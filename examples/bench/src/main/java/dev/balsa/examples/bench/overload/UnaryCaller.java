@@ -3,6 +3,7 @@ package dev.balsa.examples.bench.overload;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
+import dev.balsa.examples.bench.measure.DataCall;
 import dev.balsa.examples.bench.overload.SlowService.Command;
 import dev.balsa.raft.netty.tls.Certificates;
 import dev.balsa.raft.service.Codec;
@@ -11,16 +12,11 @@ import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
-import java.io.ByteArrayInputStream;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.net.ConnectException;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,11 +41,6 @@ final class UnaryCaller implements Caller, AutoCloseable {
       Metadata.Key.of("balsa-reason", Metadata.ASCII_STRING_MARSHALLER);
   private static final Metadata.Key<String> OUTCOME =
       Metadata.Key.of("balsa-outcome", Metadata.ASCII_STRING_MARSHALLER);
-  private static final MethodDescriptor<byte[], byte[]> CALL =
-      MethodDescriptor.newBuilder(new Bytes(), new Bytes())
-          .setType(MethodDescriptor.MethodType.UNARY)
-          .setFullMethodName("balsa.remote.v1.Data/Call")
-          .build();
 
   private final List<ManagedChannel> channels = new ArrayList<>();
   private int next;
@@ -114,7 +105,7 @@ final class UnaryCaller implements Caller, AutoCloseable {
 
     void attempt() {
       ManagedChannel channel = channels.get((first + attempts++) % channels.size());
-      ClientCalls.asyncUnaryCall(channel.newCall(CALL, options), request, this);
+      ClientCalls.asyncUnaryCall(channel.newCall(DataCall.METHOD, options), request, this);
     }
 
     @Override
@@ -136,22 +127,6 @@ final class UnaryCaller implements Caller, AutoCloseable {
         attempt();
       } else {
         outcome.complete(isOverloaded && !mayHaveEffect ? Outcome.REFUSED : Outcome.UNKNOWN);
-      }
-    }
-  }
-
-  private static final class Bytes implements MethodDescriptor.Marshaller<byte[]> {
-    @Override
-    public InputStream stream(byte[] message) {
-      return new ByteArrayInputStream(message);
-    }
-
-    @Override
-    public byte[] parse(InputStream in) {
-      try {
-        return in.readAllBytes();
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
       }
     }
   }
