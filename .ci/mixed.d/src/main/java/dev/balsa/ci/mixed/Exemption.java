@@ -47,6 +47,16 @@ public enum Exemption {
     }
   },
 
+  BLOCKED_LOOP("status took the blocked event loop of an old host for a network fault") {
+    @Override
+    boolean covers(String violation, OldStarts old) {
+      String unheard =
+          "^Recoverability: no \\[not-replicating] in .*host (\\d+) runs, but its answers";
+      return find(unheard, violation).stream()
+          .anyMatch(host -> Releases.oldMachines().contains(number(host, 1)));
+    }
+  },
+
   UNSEEN_VOTER("status counted a useless voter, which the old release does not report") {
     @Override
     boolean covers(String violation, OldStarts old) {
