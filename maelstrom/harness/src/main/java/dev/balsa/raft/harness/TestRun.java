@@ -266,6 +266,10 @@ public final class TestRun {
     if (workload.finalReads() != null) {
       findings = findings.withFinalReads(finalReads, plan.nodes());
     }
+    if (!threadFailures.isEmpty()) {
+      // The history does not show this, so `maelstrom check` reads it from the results.
+      findings.details().put("thread-failure", threadFailures.get(0));
+    }
     findings = findings.undecided(threadFailures);
     return isComplete ? findings : findings.incomplete();
   }

@@ -237,6 +237,11 @@ class CheckCommandTest {
     String other = events("send [[:send \"1\" 7]] | [[:send \"1\" [0 7]]]");
     assertThat(check(other + events(send(0), SEEK, poll("[0 0]")))).isEqualTo(2);
     assertThat(out.toString()).contains("no final poll asked for offset 0 of 1");
+    String polled =
+        event(":info", "send", "[[:send \"2\" 7]]")
+            + events("poll [[:poll]] | [[:poll {\"2\" [[0 7]]}]]");
+    assertThat(check(polled + events(send(0), SEEK, poll("[0 0]")))).isEqualTo(2);
+    assertThat(out.toString()).contains("no final poll asked for offset 0 of 2");
     String list = event(":fail", "list_committed_offsets", "[\"0\"]");
     assertThat(check(events(send(0)) + asFinal(list + events(poll("[0 0]"))))).isEqualTo(2);
     assertThat(out.toString()).contains("a lost commit cannot be ruled out");
@@ -258,6 +263,8 @@ class CheckCommandTest {
   void aForeignHistoryInWhichEveryReadFailedGetsAWarning() throws IOException {
     assertThat(check(events("write 1") + event(":fail", "read", "nil"))).isZero();
     assertThat(out.toString()).contains("warning: no request that reads succeeded");
+    assertThat(check(event(":fail", "txn", "[[:w 1 1]]") + events("txn [[:r 1 nil]]"))).isZero();
+    assertThat(out.toString()).contains("warning: no transaction that writes succeeded");
   }
 
   @Test
@@ -286,6 +293,26 @@ class CheckCommandTest {
         .isEqualTo(2);
     assertThat(check(line(1, "{'type':'balances'}", read.formatted(19)) + last, "-w", "bank"))
         .isEqualTo(1);
+  }
+
+  @Test
+  void moneyDoesNotPassBetweenUnrelatedTransfersOfUnknownOutcome() throws IOException {
+    String transfer = "{'type':'transfer','from':'%d','to':'%d','amount':3}";
+    String done = line(0, transfer.formatted(2, 4), "{'type':'transfer_ok'}");
+    String lost =
+        (line(1, transfer.formatted(0, 1), "null") + line(3, transfer.formatted(2, 3), "null"))
+            .replace("\"ok\"", "\"unknown\"")
+            .replace(",\"answer\":null", "");
+    String read =
+        line(
+                5,
+                "{'type':'balances'}",
+                "{'type':'balances_ok','balances':{'0':17,'1':%d,'2':17,'3':%d,'4':23}}")
+            .replace("\"process\":0", "\"process\":-1");
+    assertThat(check(done + lost + read.formatted(23, 20), "-w", "bank")).isZero();
+    assertThat(out.toString()).contains("note: transfers of unknown outcome");
+    assertThat(check(done + lost + read.formatted(20, 23), "-w", "bank")).isEqualTo(1);
+    assertThat(out.toString()).contains("the total of accounts [0, 1] is 40");
   }
 
   @Test

@@ -37,5 +37,11 @@ class FailedThreadTest {
             .execute(arguments.split(" ", -1));
     assertThat(status).as("%s", out).isEqualTo(2);
     assertThat(out.toString()).contains("thread 'client 1' failed", "planted");
+
+    StringWriter again = new StringWriter();
+    String run = store.resolve("echo").resolve("latest").toString();
+    assertThat(Main.commandLine().setOut(new PrintWriter(again)).execute("check", run))
+        .isEqualTo(2);
+    assertThat(again.toString()).contains("thread 'client 1' failed");
   }
 }

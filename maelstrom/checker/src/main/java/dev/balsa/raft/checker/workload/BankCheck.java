@@ -6,10 +6,14 @@ import dev.balsa.raft.checker.Operation;
 import dev.balsa.raft.checker.Outcome;
 import java.math.BigInteger;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 
 /** Accounts between which money is moved, and which are read all at once. */
 public final class BankCheck {
@@ -45,6 +49,9 @@ public final class BankCheck {
    * What is wrong: a read of other accounts, of another total, or of debts, which nobody is
    * allowed; and at the end a balance that is not the sum of all transfers that succeeded and of
    * some that may have. If that cannot be decided, the list has an entry that says so.
+   *
+   * <p>Transfers of unknown outcome are chosen for each account separately. So money that goes
+   * astray among accounts that such transfers connect can be missed.
    *
    * @param opening what each account had at first
    */
@@ -87,7 +94,40 @@ public final class BankCheck {
             .forEach(one -> wrong.add(prefix + one));
       }
     }
+    if (wrong.isEmpty()) {
+      checkGroups(opening, history, wrong);
+    }
     return wrong;
+  }
+
+  /** Whatever their outcome, transfers within a group of accounts do not change its total. */
+  private static void checkGroups(
+      Map<String, Long> opening, History<Input, Map<String, Long>> history, List<String> wrong) {
+    Map<String, Set<String>> groups = new TreeMap<>();
+    for (Operation<Input, Map<String, Long>> one : history) {
+      if (!one.input().isRead() && one.outcome() == Outcome.UNKNOWN) {
+        Set<String> group = new TreeSet<>();
+        for (String account : List.of(one.input().from(), one.input().to())) {
+          group.addAll(groups.getOrDefault(account, Set.of(account)));
+        }
+        group.forEach(account -> groups.put(account, group));
+      }
+    }
+    for (Set<String> group : new LinkedHashSet<>(groups.values())) {
+      ToLongFunction<Map<String, Long>> total =
+          balances -> group.stream().mapToLong(name -> balances.getOrDefault(name, 0L)).sum();
+      long expected = total.applyAsLong(opening);
+      for (Operation<Input, Map<String, Long>> one : history) {
+        if (!one.input().isRead() && one.outcome() == Outcome.OK) {
+          expected += group.stream().mapToLong(one.input()::change).sum();
+        }
+      }
+      for (Operation<Input, Map<String, Long>> read : Finals.of(history, Input::isRead)) {
+        if (total.applyAsLong(read.output()) != expected) {
+          wrong.add("the total of accounts " + group + " is " + expected + ": " + read);
+        }
+      }
+    }
   }
 
   private static BigInteger sum(Map<String, Long> balances) {

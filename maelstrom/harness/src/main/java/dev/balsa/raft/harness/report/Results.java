@@ -190,19 +190,18 @@ public record Results(
     if (reasons.isEmpty() && history.count(Outcome.OK) == 0) {
       reasons.add("no request succeeded" + LONGER_RUN);
     }
-    // All transactions are one kind of request, but a node may abort all that read, or that write.
-    if (reasons.isEmpty()
-        && neverAnswered(
-            recording, workload, request -> request.has("txn") && !workload.isReadOnly(request))) {
-      reasons.add("no transaction that writes succeeded" + LONGER_RUN);
-    }
     return reasons.isEmpty() ? unobserved(recording, workload) : reasons;
   }
 
   /**
    * Writes alone fit any order, so a history in which every look at the state failed shows nothing.
+   * Nor does one in which every transaction that writes was aborted.
    */
   static List<String> unobserved(Recording recording, Workload workload) {
+    if (neverAnswered(
+        recording, workload, request -> request.has("txn") && !workload.isReadOnly(request))) {
+      return List.of("no transaction that writes succeeded" + LONGER_RUN);
+    }
     return neverAnswered(recording, workload, workload::revealsState)
         ? List.of("no request that reads succeeded" + LONGER_RUN)
         : List.of();

@@ -93,6 +93,9 @@ public final class StoredResults {
           Verdict.UNKNOWN,
           "the run's results.json reports that no requested fault happened; raise --time-limit");
     }
+    if (run.path("workload").has("thread-failure")) {
+      include(Verdict.UNKNOWN, run.at("/workload/thread-failure").asText());
+    }
     if (details.has("limit")) {
       reasons.add("note: " + details.get("limit").asText());
     }

@@ -58,16 +58,20 @@ final class KafkaConsumers {
     }
     Map<String, NavigableSet<Long>> seen = new HashMap<>();
     ofType("poll", history).stream().filter(Recording::isFinal).forEach(one -> collect(one, seen));
+    // A record that was polled must stay, even if its send was never acknowledged.
+    KafkaConsumers all = new KafkaConsumers();
+    all.inspectSends(ofType("send", history));
+    ofType("poll", history).forEach(one -> collect(one, all.known));
     List<String> reasons = new ArrayList<>();
-    for (Operation<ObjectNode, ObjectNode> send : ofType("send", history)) {
-      String key = send.input().path("key").asText();
-      long offset = send.output().path("offset").asLong();
-      if (!log(seen, key).contains(offset)) {
-        reasons.add(
-            "no final poll asked for offset %d of %s, so its loss cannot be ruled out; poll every key from its beginning"
-                .formatted(offset, key));
-      }
-    }
+    all.known.forEach(
+        (key, offsets) -> {
+          offsets.removeAll(log(seen, key));
+          if (!offsets.isEmpty()) {
+            reasons.add(
+                "no final poll asked for offset %d of %s, so its loss cannot be ruled out; poll every key from its beginning"
+                    .formatted(offsets.first(), key));
+          }
+        });
     finals.stream()
         .filter(one -> isType("list_committed_offsets", one))
         .forEach(one -> last.put(one.process(), one.outcome()));
