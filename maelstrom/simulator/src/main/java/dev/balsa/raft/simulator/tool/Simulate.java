@@ -35,7 +35,7 @@ import picocli.CommandLine.Spec;
 
 /**
  * The command line of the simulator: runs seeds and says what it found. Its exit status is 0 if no
- * promise was broken, 1 if one was, 2 if it was called wrongly.
+ * promise was broken, 1 if one was, 2 if it was called wrongly, and 3 if every seed is undecided.
  */
 @Command(
     name = "simulate",
@@ -47,10 +47,16 @@ import picocli.CommandLine.Spec;
     versionProvider = Simulate.Version.class,
     sortOptions = false,
     exitCodeListHeading = "%nExit status:%n",
-    exitCodeList = {"0:no promise was broken", "1:one was, or files failed", "2:wrong usage"})
+    exitCodeList = {
+      "0:no promise was broken",
+      "1:one was, or files failed",
+      "2:wrong usage",
+      "3:unknown, because every seed is undecided"
+    })
 public final class Simulate implements Callable<Integer> {
   private static final int BROKEN = 1;
   private static final int USAGE = 2;
+  private static final int UNKNOWN = 3;
   private static final int MAX_JOBS = 1_024;
   private static final int MAX_MINUTES = 99_999;
 
@@ -358,12 +364,26 @@ public final class Simulate implements Callable<Integer> {
     reportUnexpectedMarks(result.marks(), mark -> seed);
     int status = 0;
     if (result.violation() == null) {
-      out().println(SimulationReport.NONE.plus(result));
+      SimulationReport report = SimulationReport.NONE.plus(result);
+      out().println(report);
+      status = statusWithoutViolation(report);
     } else {
       status = tellViolation(result);
     }
     out().println("trace hash " + result.traceHash());
     return status;
+  }
+
+  /** As in {@link Simulation#check}, a run in which no history was checked does not pass. */
+  private int statusWithoutViolation(SimulationReport report) {
+    if (report.undecided() == 0) {
+      return 0;
+    }
+    err()
+        .printf(
+            "simulate: the search for a valid order of operations gave up in %s of %s seeds, so their histories may be wrong; override Model.key and Model.isReadOnly, or use a shorter --duration%n",
+            report.undecided(), report.seeds());
+    return report.undecided() == report.seeds() ? UNKNOWN : 0;
   }
 
   /** Says what is broken, writes down how it came about, and how to see it again. */
@@ -436,7 +456,7 @@ public final class Simulate implements Callable<Integer> {
             this::replayHint,
             shares == null ? seed -> {} : shares::onEnded);
     return search.run(firstSeed, jobs, seed -> System.nanoTime() - end < 0, time.plus(HANG_TIMEOUT))
-        ? 0
+        ? statusWithoutViolation(search.report())
         : BROKEN;
   }
 
@@ -471,7 +491,7 @@ public final class Simulate implements Callable<Integer> {
           .withheld()
           .forEach((why, seeds) -> out().printf("%8d %s%s%n", seeds, Withheld.PREFIX, why));
     }
-    return 0;
+    return statusWithoutViolation(campaign.report());
   }
 
   /** Runs the seeds that are left; returns the first that breaks a promise, null if none does. */

@@ -78,6 +78,10 @@ final class TimedSearch {
     return finish(firstSeed);
   }
 
+  synchronized SimulationReport report() {
+    return report;
+  }
+
   private void work(LongPredicate mayStart) {
     for (OptionalLong seed = take(mayStart); seed.isPresent(); seed = take(mayStart)) {
       try {

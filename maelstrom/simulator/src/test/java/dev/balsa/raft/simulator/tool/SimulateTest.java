@@ -122,6 +122,18 @@ class SimulateTest {
         .contains("marks reached 0 of ");
   }
 
+  @Test
+  void theStatusIsUnknownIfEverySeedIsUndecided(@TempDir Path directory) throws Exception {
+    Path file = directory.resolve("state");
+    String undecided = "mark.the search for a linearization is undecided".replace(" ", "\\ ");
+    Files.writeString(file, "profile=calm 1\nnext=2\nseeds=1\n" + undecided + "=1\n");
+    String common = " --duration 1 --profile calm --resume " + file;
+    assertThat(simulate(("--seeds 1" + common).split(" "))).isEqualTo(3);
+    assertThat(err.toString()).contains("gave up in 1 of 1 seeds");
+    assertThat(simulate(("--seeds 2" + common).split(" "))).isZero();
+    assertThat(err.toString()).contains("gave up in 1 of 2 seeds");
+  }
+
   private List<String> linesOf(List<String> expectedMarks, String arguments) {
     out.getBuffer().setLength(0);
     PrintWriter lines = new PrintWriter(out, true);
