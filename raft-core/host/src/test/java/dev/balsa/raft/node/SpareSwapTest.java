@@ -163,6 +163,22 @@ class SpareSwapTest {
   }
 
   @Test
+  void aLearnerThatHasTheLogButDoesNotApplyItIsNoSpare() {
+    start(1, 1);
+    cluster.member(4).held.add("apply");
+    assertServesWith(1, 2, 3);
+    crashFor(3, LONG);
+    assertThat(cluster.member(4).status().durableIndex())
+        .isEqualTo(cluster.leader().status().durableIndex());
+    assertThat(outlook()).endsWith("learner 4 has not caught up or has a full disk");
+    assertServesWith(1, 2, 3);
+
+    cluster.member(4).held.clear();
+    cluster.tick(LONG);
+    assertServesWith(1, 2, 4);
+  }
+
+  @Test
   void aLearnerThatIsOwedAVoteIsNoSpare() {
     start(1, 0);
     crashFor(3, LONG);

@@ -10,6 +10,7 @@ import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.backup.RestoreOptions;
 import dev.balsa.raft.diagnosis.Diagnosis;
 import dev.balsa.raft.model.Member;
+import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.TestCluster;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import dev.balsa.raft.spi.CheckControl.Findings;
@@ -358,6 +359,34 @@ class HostReplacementTest {
     assertThat(shard().move().to()).isEqualTo(4);
     assertThat(notices()).contains(isDrain ? "waits for the drain" : "is being replaced");
     assertThat(cluster().voters().contains(3L)).isEqualTo(isDrain);
+  }
+
+  @Test
+  void aLongSnapshotTransferIsCancelledOnlyOnceItsBytesStop() throws IOException {
+    hosts.options = options -> options.snapshotEvery(10);
+    begin("-----");
+    for (int i = 0; i < 30; i++) {
+      hosts.propose(1, new Leases.Add(0));
+    }
+    hosts.run(1_000);
+    hosts.transport(1).stallFetches();
+    hosts.transport(2).stallFetches();
+    hosts.crash(3);
+    hosts.runUntil(
+        () -> hosts.running.get(4L).find(SHARD).flatMap(RaftNode::snapshotProgress).isPresent());
+    hosts.run(100);
+    long operation = shard().operation();
+
+    try (var sink = hosts.transport(4).stalledFetch(SHARD).begin(1 << 20, 1)) {
+      for (long millis = 0; millis < 3 * LIMIT; millis += 1_000) {
+        sink.write(new byte[4096]);
+        hosts.run(1_000);
+        assertThat(shard().operation()).as("after %s ms", millis).isEqualTo(operation);
+        assertThat(shard().phase()).as("after %s ms", millis).isEqualTo(Phase.CATCHING_UP);
+      }
+      hosts.run(2 * LIMIT);
+      assertThat(shard().move().to()).isEqualTo(5);
+    }
   }
 
   @Test

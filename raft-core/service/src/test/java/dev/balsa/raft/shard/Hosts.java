@@ -144,6 +144,10 @@ final class Hosts {
     disks.put(id, disks.get(id).reopen());
   }
 
+  MemoryTransport transport(long id) {
+    return transports.get(id);
+  }
+
   void reportRefusal(long id, long by) {
     transports.get(id).reportRefusal(by, RefusedHandshake.of(HandshakeRefusal.NOT_ALLOWED));
   }

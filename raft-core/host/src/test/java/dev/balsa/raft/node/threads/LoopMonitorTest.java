@@ -118,6 +118,29 @@ class LoopMonitorTest {
   }
 
   @Test
+  void separateStallsDoNotAddUp() {
+    start(IDLE, true);
+    for (int stall = 0; stall < 3; stall++) {
+      CompletableFuture<Void> begun = new CompletableFuture<>();
+      CompletableFuture<Void> ended = new CompletableFuture<>();
+      long progress = runner.activity().progress();
+      runner.wake();
+      await(() -> runner.activity().progress() != progress);
+      executor.execute(
+          () -> {
+            begun.complete(null);
+            CompletableFuture.anyOf(ended, released).join();
+          });
+      begun.join();
+      for (int second = 1; second <= 22; second++) {
+        monitor.check();
+      }
+      assertThat(stalls.blockedSeconds).as("stall %s", stall).isEqualTo(20);
+      ended.complete(null);
+    }
+  }
+
+  @Test
   void anotherTaskThatBlocksTheLoopsExecutorCounts() {
     start(IDLE, true);
     executor.execute(this::block);
