@@ -4,6 +4,8 @@ package dev.balsa.raft.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.contract.MemoryLogEngine;
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
@@ -55,6 +57,33 @@ class LogProofTest {
     assertThat(cluster.leaderOrNull()).isNull();
     hosts.restart(3);
     assertProven(1);
+  }
+
+  @Test
+  void membersThatTheLogDoesNotNameGiveTheProof() throws IOException {
+    MemoryLogEngine disk = hosts.stop(1);
+    cluster.tick(40);
+    for (long id = 4; id <= 5; id++) {
+      cluster.join(id);
+      change(MembershipChange.none().addLearner(Member.of(id, "m" + id)));
+    }
+    change(MembershipChange.none().promote(4).promote(5));
+    for (long id = 2; id <= 3; id++) {
+      change(MembershipChange.none().remove(id));
+      hosts.stop(id);
+      cluster.tick(60);
+    }
+    assertThat(cluster.leader().status().membership().voters().toArray()).containsExactly(1, 4, 5);
+
+    startWithFinding(1, disk);
+    assertProven(1);
+  }
+
+  private void change(MembershipChange change) {
+    var done = cluster.leader().node().changeMembership(change);
+    cluster.tickUntilDone(done);
+    done.join();
+    cluster.tick(20);
   }
 
   @Test

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.peers;
 
+import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.HostHeartbeat;
 import dev.balsa.raft.message.LogCheck;
 import dev.balsa.raft.message.MemberQuery;
@@ -169,6 +170,10 @@ public final class PeerGate implements Transport.Listener {
     }
     // A directory with a finding must promise nothing in the time until the host stops.
     boolean isTrusted = context.directory.isTrusted();
+    if (!isTrusted && message instanceof Heartbeat && context.directory.awaitsProof()) {
+      // This leader may be the only peer that is left to give the proof.
+      maybeAnswerStranger(message);
+    }
     if (at == null || !(isTrusted || isForwarding(message))) {
       return;
     }

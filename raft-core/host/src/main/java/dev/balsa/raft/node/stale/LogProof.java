@@ -176,11 +176,7 @@ public final class LogProof {
                   + MemberId.text(member.id())
                   + " cannot answer; upgrade it, or its custom transport";
         } else if (member.id() != query.from()) {
-          Route route =
-              new Route(
-                  query.route().from(),
-                  new MemberId(member.id(), reports.incarnation(member.id())));
-          context.transport.send(claim.group, query.answer(route, LogCheck.Kind.QUERY));
+          send(claim.group, query, member.id());
         }
       }
     }
@@ -188,6 +184,8 @@ public final class LogProof {
     if (context.clock.nanoTime() - blockedAtNanos >= 0) {
       // Peers object in changing order, and every change is logged.
       bePatient();
+      unproven.values().forEach(this::askNewerPeers);
+      context.transport.flush();
       Claim first = unproven.firstEntry().getValue();
       report(
           RepairStatus.Phase.BLOCKED,
@@ -198,6 +196,21 @@ public final class LogProof {
               + ". Keep this directory, and start the others on their latest ones. If those are gone, recover the group from the furthest log, which 'wal compare' shows",
           first.problem);
     }
+  }
+
+  /** All members that this log names may have been replaced since, by peers that it does not. */
+  private void askNewerPeers(Claim claim) {
+    LogCheck query = queryOf(claim);
+    for (long peer : reports.ids()) {
+      if (!claim.membership.contains(peer) && peer != query.from() && !reports.lacksStage(peer)) {
+        send(claim.group, query, peer);
+      }
+    }
+  }
+
+  private void send(long group, LogCheck query, long peer) {
+    Route route = new Route(query.route().from(), new MemberId(peer, reports.incarnation(peer)));
+    context.transport.send(group, query.answer(route, LogCheck.Kind.QUERY));
   }
 
   private LogCheck queryOf(Claim claim) {
@@ -226,6 +239,10 @@ public final class LogProof {
     Claim claim = unproven.get(group);
     // An answer may have been meant for another copy of this directory.
     if (claim == null || !answer.equals(queryOf(claim).answer(answer.route(), answer.kind()))) {
+      return;
+    }
+    if (answer.kind() != LogCheck.Kind.HELD && !claim.membership.contains(answer.from())) {
+      // It may never have had this group, so its objection would mislead the operator.
       return;
     }
     String peer = "member " + MemberId.text(answer.from());
