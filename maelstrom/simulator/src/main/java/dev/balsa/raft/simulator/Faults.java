@@ -144,6 +144,19 @@ public final class Faults {
         .withRepair();
   }
 
+  /**
+   * Corrupts metadata among a quarter of the faults of {@link #corruption}, mostly with repair on.
+   */
+  static Faults corruptMetadata() {
+    return mixed(
+            corruption().enabled.or(FaultKind::corruptsMetadata),
+            (kind, chance) ->
+                ALWAYS.contains(kind)
+                    || kind.corruptsMetadata()
+                    || chance.fork("has " + kind).oneIn(4))
+        .with(Mix.NONE.with(75, Feature.REPAIR));
+  }
+
   /** An operator's mistakes, which run with a state machine and settings of their own. */
   static Faults operator() {
     List<FaultKind> mistakes =

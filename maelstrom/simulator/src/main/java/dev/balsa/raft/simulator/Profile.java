@@ -566,7 +566,13 @@ public record Profile(String name, String story, int members, Duration duration,
               "useless-voters with one group of five members",
               5,
               Duration.ofSeconds(10),
-              Faults.uselessVoters(0)));
+              Faults.uselessVoters(0)),
+          new Profile(
+              "corrupt-metadata",
+              "the end file, member.state and configuration entries are corrupted",
+              3,
+              HALF_MINUTE,
+              Faults.corruptMetadata()));
 
   private static Profile of(String name, String story, int members, FaultKind... kinds) {
     return new Profile(name, story, members, MINUTE, Faults.all(kinds));

@@ -23,7 +23,8 @@ final class ProfileBudgets {
     Marks marks = world.marks();
     List<FaultKind> enabled = faults.enabled();
     List<FaultKind> planned = nemesis.strikes().stream().map(Strike::kind).toList();
-    if (planned.stream().anyMatch(FaultKind::isRandomCorruption)) {
+    if (planned.stream().anyMatch(FaultKind::isRandomCorruption)
+        && enabled.stream().noneMatch(FaultKind::corruptsMetadata)) {
       marks.withhold(Withheld.METADATA);
     }
     if (world.repairs()

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.simulator.coverage.Marks;
 import dev.balsa.raft.simulator.coverage.Situation;
+import dev.balsa.raft.simulator.coverage.Withheld;
 import dev.balsa.raft.simulator.tool.BuiltIn;
 import java.time.Duration;
 import java.util.Set;
@@ -44,6 +45,16 @@ class RepairTest {
             Situation.QUORUM_CORRUPT.toString(),
             Situation.FULL_AT_FINDING.toString(),
             Situation.SET_ASIDE.toString());
+  }
+
+  @Test
+  void membersSurviveCorruptMetadata() {
+    SimulationReport report = run("corrupt-metadata", BuiltIn.PLAIN, 4);
+
+    assertThat(report.faults())
+        .containsKeys("corrupt-end-file", "corrupt-state-file", "corrupt-configuration");
+    assertThat(report.marks()).containsKey(Situation.STATE_REPAIRED.toString());
+    assertThat(report.withheld()).doesNotContainKey(Withheld.METADATA.reason());
   }
 
   @Test

@@ -49,6 +49,8 @@ public enum Excuse {
   LOST_VOTER(OPERATOR, "a group with a torn write needs a recovery, because a voter has no log"),
   DISCARD_NEEDS_LEVEL(
       OPERATOR, "below feature level 3 a torn write was withheld, or cost a member its log"),
+  CORRUPT_WRITE_DISCARDED(
+      BOOKKEEPING, "a member discarded its corrupt last write as torn, and withdrew"),
   BETWEEN_FOLLOWERS(
       OPERATOR, "status counted on two followers whose link to each other was faulty"),
   HUNG_FUTURES(

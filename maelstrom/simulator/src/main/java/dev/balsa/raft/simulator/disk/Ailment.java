@@ -24,6 +24,9 @@ enum Ailment {
    */
   DAMAGED,
 
+  /** Both copies in the state file are corrupt, so the log may be one that must not be used. */
+  STATE_FILE_LOST,
+
   /** A file is gone. A member that runs may miss it as well. */
   INCOMPLETE,
 
@@ -48,13 +51,14 @@ enum Ailment {
           cause instanceof FileNotFoundException
               || (cause instanceof CorruptDataException corrupt && corrupt.isMissing())
               || DAMAGED.isToldBy(cause);
-      case FORGETFUL -> {
-        // A finding is stored as text, so it has no type after a restart.
-        boolean hasLostStateFile =
-            cause instanceof PeerRefusalException
-                && cause.getMessage().contains("member.state is corrupt");
-        yield cause instanceof LostWritesException || hasLostStateFile || DAMAGED.isToldBy(cause);
-      }
+      // A finding is stored as text, so it has no type after a restart.
+      case STATE_FILE_LOST ->
+          cause instanceof PeerRefusalException
+              && cause.getMessage().contains("member.state is corrupt");
+      case FORGETFUL ->
+          cause instanceof LostWritesException
+              || STATE_FILE_LOST.isToldBy(cause)
+              || DAMAGED.isToldBy(cause);
       case FOREIGN -> cause instanceof PeerRefusalException;
     };
   }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.disk;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.simulator.check.MemberLog;
@@ -8,29 +10,29 @@ import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.coverage.Marks;
 import dev.balsa.raft.simulator.coverage.Withheld;
 import dev.balsa.raft.simulator.time.SeededRandom;
-import dev.balsa.raft.wal.sim.SimulatedFileSystem;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Corrupts the data of the main group's entries and snapshots on one disk, and leaves term, vote
- * and entry identities alone. Each fault is tried on a copy of the disk first, so that the caller
- * can refuse it by its effect.
+ * and entry identities alone. The caller can refuse a fault by its effect. That effect is
+ * predicted, and not tried on the log: a log that wrongly gave up would otherwise never get the
+ * fault.
  */
 @NullMarked
 public final class DataCorruption {
   /** Shorter data is found by chance in other parts of a segment, such as its footer. */
   private static final int MIN_DATA_BYTES = 4;
+
+  /** Longer than any number in a record. */
+  private static final int MIN_UNIQUE_BYTES = 16;
 
   private final SimulatedDisk disk;
   private final DiskOwner owner;
@@ -103,38 +105,35 @@ public final class DataCorruption {
       return false;
     }
     int bit = chance.below(data.length * Byte.SIZE);
-    Map<Path, Integer> places = new TreeMap<>();
-    for (Path segment : Damage.files(disk.files(), SimulatedDisk.SEGMENT_SUFFIX)) {
-      int place = onlyPlaceOf(data, disk.files().bytes(segment));
-      if (place >= 0) {
-        places.put(segment, place);
-      }
+    List<Place> places = Place.allOf(data, disk.files());
+    DiskContents before =
+        marks.allows(areCopiesOf(entry, places), Withheld.UNLOCATED_ENTRY) ? readable() : null;
+    if (before == null
+        || !marks.allows(!before.corrupt().contains(entry.id()), Withheld.SECOND_DISK_FAULT)
+        || !isAllowed.test(before.withCorrupt(entry.id()))) {
+      return false;
     }
-    boolean isNew = corrupted.add(entry.id());
-    boolean isInjected =
-        marks.allows(!places.isEmpty(), Withheld.UNLOCATED_ENTRY)
-            && inject(
-                files ->
-                    places.forEach((file, at) -> files.flipBit(file, (long) at * Byte.SIZE + bit)),
-                isAllowed);
-    if (isNew && !isInjected) {
-      corrupted.remove(entry.id());
-    }
-    return isInjected;
+    places.forEach(place -> place.flipBit(disk.files(), bit));
+    corrupted.add(entry.id());
+    isPending = true;
+    return true;
   }
 
-  /** Negative unless the data occurs exactly once: short data can look like part of a record. */
-  private static int onlyPlaceOf(byte[] data, byte[] file) {
-    int place = -1;
-    for (int at = 0; at + data.length <= file.length; at++) {
-      if (file[at] == data[0] && Arrays.equals(file, at, at + data.length, data, 0, data.length)) {
-        if (place >= 0) {
-          return -1;
-        }
-        place = at;
-      }
+  /**
+   * A repair leaves copies of an entry in several segments. A match that is another entry, or part
+   * of a record, would make the predicted effect wrong.
+   */
+  private boolean areCopiesOf(Entry entry, List<Place> places) {
+    if (places.size() <= 1) {
+      return !places.isEmpty();
     }
-    return place;
+    MemberLog log = owner.observed().acknowledged();
+    String data = new String(entry.data(), ISO_8859_1);
+    return data.length() >= MIN_UNIQUE_BYTES
+        && places.stream().map(Place::segment).distinct().count() == places.size()
+        && LongStream.rangeClosed(log.firstIndex(), log.lastIndex())
+            .filter(index -> index != entry.id().index())
+            .noneMatch(index -> new String(log.entry(index).data(), ISO_8859_1).contains(data));
   }
 
   /** Corrupts or removes the snapshot that the log begins with. Returns whether it did. */
@@ -150,20 +149,20 @@ public final class DataCorruption {
       return false;
     }
     long draw = chance.nextLong();
-    return inject(
-        files -> damage.befall(files, snapshots.get(0), SeededRandom.ofSeed(draw)),
-        after -> !after.hasSnapshot() && isAllowed.test(after));
-  }
-
-  private boolean inject(Consumer<SimulatedFileSystem> fault, Predicate<DiskContents> isAllowed) {
-    SimulatedFileSystem copy = disk.files().copy();
-    fault.accept(copy);
-    DiskContents after = DiskContents.read(copy, owner.observed(), this::wasNeverDurable);
-    if (!marks.allows(after != null, Withheld.UNREADABLE_LOG) || !isAllowed.test(after)) {
+    DiskContents before = readable();
+    if (before == null
+        || before.log().snapshot().index() == 0
+        || !isAllowed.test(before.withoutSnapshot())) {
       return false;
     }
-    fault.accept(disk.files());
+    damage.befall(disk.files(), snapshots.get(0), SeededRandom.ofSeed(draw));
     isPending = true;
     return true;
+  }
+
+  /** As {@link #contents}, and counts the fault as withheld if there are none. */
+  private @Nullable DiskContents readable() {
+    DiskContents found = contents();
+    return marks.allows(found != null, Withheld.UNREADABLE_LOG) ? found : null;
   }
 }

@@ -14,6 +14,7 @@ import dev.balsa.raft.wal.sim.SimulatedFileSystem;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -74,6 +75,17 @@ public record DiskContents(
       }
       return state;
     }
+  }
+
+  /** What a start must find once this entry's data is corrupt too. */
+  DiskContents withCorrupt(EntryId entry) {
+    return new DiskContents(
+        log, Stream.concat(corrupt.stream(), Stream.of(entry)).toList(), unfinished, hasSnapshot);
+  }
+
+  /** What a start must find once the snapshot is corrupt or missing. */
+  DiskContents withoutSnapshot() {
+    return new DiskContents(log, corrupt, unfinished, false);
   }
 
   /** Whether nothing is corrupt or missing. */

@@ -11,6 +11,7 @@ import dev.balsa.raft.simulator.check.Checkers;
 import dev.balsa.raft.simulator.check.Durability;
 import dev.balsa.raft.simulator.check.MemberLog;
 import dev.balsa.raft.simulator.check.Observed;
+import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.spi.DirectoryState;
 import dev.balsa.raft.spi.GroupChange;
 import dev.balsa.raft.spi.GroupWrite;
@@ -175,10 +176,25 @@ public final class ObservedLogEngine implements LogEngine, Watch.Storage {
       if (disk.mayHaveLostCompaction()) {
         member.forgetCompactionsAfter(found);
       }
+      if (hasDiscardedCorruptWrite(found)) {
+        // Only this member's copy is excused. The group must still keep every committed entry.
+        disk.marks().on(Excuse.CORRUPT_WRITE_DISCARDED);
+        member.onStarted(found);
+      }
       checker.onRecovered(member, found);
       member.onStarted(found);
     }
     return recovered;
+  }
+
+  /**
+   * Whether the start took an acknowledged write that has become corrupt for a torn one. That is
+   * safe only if the replica is stored as withdrawn, so that it neither votes nor acknowledges.
+   */
+  private boolean hasDiscardedCorruptWrite(MemberLog found) throws IOException {
+    return disk.mayHaveDiscardedCorruptWrite()
+        && Durability.lost(member, found) != null
+        && directoryState().withdrawnGroups().contains(Observed.GROUP);
   }
 
   /** A log whose end is missing as if it had never been looks whole. */

@@ -35,6 +35,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.ObjLongConsumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -413,6 +414,15 @@ public final class SimulatedDisk {
     return owner.repairs() && volume.ailments.contains(Ailment.DAMAGED);
   }
 
+  /** Whether the disk is corrupt, and a start has found a last write in doubt on it. */
+  boolean mayHaveDiscardedCorruptWrite() {
+    return mayHaveLostCompaction() && !Damage.files(files, ".torn").isEmpty();
+  }
+
+  Marks marks() {
+    return marks;
+  }
+
   public DataCorruption data() {
     return data;
   }
@@ -541,13 +551,18 @@ public final class SimulatedDisk {
    * damage from a torn write because no single fault hits a record and its second identifier.
    */
   public boolean damage(Damage damage, SeededRandom own) {
+    return damage(damage.ailment(), damage.toString(), target -> damage.befall(target, own));
+  }
+
+  /** The same for any fault, which returns the file that it has hit. */
+  boolean damage(Ailment ailment, String what, Function<SimulatedFileSystem, Path> fault) {
     if (!marks.allows(!isDoubtful() && !data.hasCorruptEntries(), Withheld.SECOND_DISK_FAULT)
-        || !mayAil(damage.ailment(), Withheld.DISK_FAULT)) {
+        || !mayAil(ailment, Withheld.DISK_FAULT)) {
       return false;
     }
-    damagedFile = damage.befall(files, own);
+    damagedFile = fault.apply(files);
     data.setPending(owner.repairs());
-    trace.note("damage", member, damage + " of " + damagedFile);
+    trace.note("damage", member, what + " of " + damagedFile);
     return true;
   }
 

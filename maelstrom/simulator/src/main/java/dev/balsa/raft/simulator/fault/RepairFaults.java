@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /** Faults that members with repair on recover from. They hit running and stopped members. */
 @NullMarked
 public final class RepairFaults {
-  private static final List<Damage> DAMAGES =
+  static final List<Damage> DAMAGES =
       List.of(Damage.ROT, Damage.ZEROED, Damage.UNREADABLE, Damage.REMOVED);
 
   private static final long MAX_FULL_NANOS = 1_500_000_000;

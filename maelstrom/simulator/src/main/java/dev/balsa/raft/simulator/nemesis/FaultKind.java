@@ -19,6 +19,7 @@ import dev.balsa.raft.simulator.fault.DiskFaults;
 import dev.balsa.raft.simulator.fault.Fault;
 import dev.balsa.raft.simulator.fault.MemberFaults;
 import dev.balsa.raft.simulator.fault.MembershipFaults;
+import dev.balsa.raft.simulator.fault.MetadataFaults;
 import dev.balsa.raft.simulator.fault.NetworkFaults;
 import dev.balsa.raft.simulator.fault.RepairFaults;
 import dev.balsa.raft.simulator.fault.Victims;
@@ -239,6 +240,11 @@ public enum FaultKind {
   LONG_ISOLATION(seldom(), new Span(1_500, 12_000), Victims.oftenLeader(NetworkFaults::isolate)),
   SPARE(new Span(500, 1_500), moment(), change(MembershipFaults::addSpare)),
 
+  // For the profile corrupt-metadata.
+  CORRUPT_END_FILE(often(), moment(), service(MetadataFaults::corruptEndFile)),
+  CORRUPT_STATE_FILE(often(), moment(), service(MetadataFaults::corruptStateFile)),
+  CORRUPT_CONFIGURATION(often(), moment(), service(MetadataFaults::corruptConfiguration)),
+
   // Procedures: work of several steps, mostly an operator's. They run one after the other.
   UNATTENDED_DEATHS(
       soon(), moment(), service(DeathDrill::run).or(drill(Drills::loseHostsUnattended))),
@@ -389,6 +395,11 @@ public enum FaultKind {
   /** Whether it corrupts a chosen part of the main group's files. */
   boolean isAimedCorruption() {
     return compareTo(CORRUPT_ENTRY) >= 0 && compareTo(CORRUPT_FILE) <= 0;
+  }
+
+  /** Whether it corrupts the end file, the state file or a configuration entry. */
+  public boolean corruptsMetadata() {
+    return compareTo(CORRUPT_END_FILE) >= 0 && compareTo(CORRUPT_CONFIGURATION) <= 0;
   }
 
   /** Whether it can cost a member its term, its vote or the end of its log. */
