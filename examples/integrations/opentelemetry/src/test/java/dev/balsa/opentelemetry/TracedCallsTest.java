@@ -7,6 +7,7 @@ import static dev.balsa.raft.waiting.Waits.await;
 import static dev.balsa.raft.waiting.Waits.awaitValue;
 import static io.opentelemetry.api.common.AttributeKey.longKey;
 import static io.opentelemetry.api.common.AttributeKey.stringKey;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.service.Codec;
@@ -25,6 +26,9 @@ import io.opentelemetry.context.Context;
 import io.opentelemetry.context.Scope;
 import io.opentelemetry.sdk.trace.data.EventData;
 import io.opentelemetry.sdk.trace.data.SpanData;
+import java.net.HttpURLConnection;
+import java.net.Proxy;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,6 +58,7 @@ class TracedCallsTest {
   private final OpenTelemetry openTelemetry = exported.sdk;
   private final List<BalsaServer<Add, Long, Total>> servers = new ArrayList<>();
   private final List<Total> machines = new ArrayList<>();
+  private final List<String> httpAddresses = new ArrayList<>();
 
   record Add(long amount) {}
 
@@ -102,6 +107,7 @@ class TracedCallsTest {
     for (int id = 1; id <= count; id++) {
       Total machine = new Total();
       machines.add(machine);
+      httpAddresses.add(FreePorts.address());
       var server = BalsaServer.of(PROTOCOL, machine, Total::answer).tracer(tracing);
       servers.add(
           server.start(
@@ -114,6 +120,8 @@ class TracedCallsTest {
                   String.join(",", members),
                   "remote.bind",
                   FreePorts.address(),
+                  "remote.http-bind",
+                  httpAddresses.get(id - 1),
                   "wal.segment-bytes",
                   "1MB",
                   "node.request-timeout",
@@ -170,6 +178,27 @@ class TracedCallsTest {
     for (String phase : phases) {
       assertThat(span.getAttributes().get(longKey("balsa.phase." + phase + "_us"))).isNotNull();
     }
+  }
+
+  @Test
+  void aPlainHttpCallJoinsItsCallersTrace() throws Exception {
+    start(1);
+    String trace = "1".repeat(32);
+    String parent = "2".repeat(16);
+    URI url = URI.create("http://" + httpAddresses.get(0) + "/commands/Add");
+    var http = (HttpURLConnection) url.toURL().openConnection(Proxy.NO_PROXY);
+    http.setDoOutput(true);
+    http.setRequestProperty("Content-Type", "application/json");
+    http.setRequestProperty("Idempotency-Key", "a" + SECRET);
+    http.setRequestProperty("traceparent", "00-" + trace + "-" + parent + "-01");
+    http.getOutputStream().write(("{\"amount\": " + SECRET + "}").getBytes(UTF_8));
+    assertThat(http.getResponseCode()).isEqualTo(200);
+    http.disconnect();
+    SpanData span = awaitValue(() -> childrenOf(parent), spans -> !spans.isEmpty()).get(0);
+    assertThat(span.getTraceId()).isEqualTo(trace);
+    assertThat(span.getKind()).isEqualTo(SpanKind.SERVER);
+    assertThat(span.getName()).contains("Add");
+    assertThat(span.toString()).doesNotContain("" + SECRET);
   }
 
   @Test
