@@ -127,6 +127,10 @@ class HttpLimitsTest extends RemoteFixture {
     release.complete(null);
     assertThat(http.read().headers()).containsEntry("Connection", "close");
     http.assertEnded();
+
+    RawHttp refused = connect().send(post(ADD, "1") + post(ADD, "300", MAY_REPEAT));
+    refused.read().assertProblem(400, "INVALID", "Idempotency-Key");
+    refused.assertEnded();
     assertTotalAndNoMemory(1);
   }
 

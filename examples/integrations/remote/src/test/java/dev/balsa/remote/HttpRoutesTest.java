@@ -128,6 +128,16 @@ class HttpRoutesTest extends RemoteFixture {
   }
 
   @Test
+  void aTargetMayBeAWholeUrlButAnEscapedSlashSeparatesNothing() throws Exception {
+    call(post("/commands/%43hange", "{\"cents\": 5}", MAY_REPEAT)).ok();
+    for (String path : List.of("/commands%2FReset", "/%63ommands/Reset", "/commands/Reset/")) {
+      call(post(path, "{}", MAY_REPEAT)).assertProblem(404, "INVALID", "'" + path + "'");
+    }
+    assertThat(call(head("GET http://localhost:1/queries/Balance")).ok()).isEqualTo("\"5\"");
+    call(head("GET /queries/%zz")).assertProblem(400, "INVALID", "%25");
+  }
+
+  @Test
   void aKeyNamesOneCommandInEitherFormAndOverGrpc() throws Exception {
     String index = change(5, "Idempotency-Key: a \"b\\").headers().get("Balsa-Index");
     Reply repeat = change(5, "Idempotency-Key: \"a \\\"b\\\\\"", MAY_REPEAT);
@@ -178,7 +188,9 @@ class HttpRoutesTest extends RemoteFixture {
             "{\"Reset\": {}}")) {
       call(post(CHANGE, body, MAY_REPEAT)).assertProblem(400, "INVALID_COMMAND", "");
     }
-    call(post("/commands/Chnage", "{}", MAY_REPEAT)).assertProblem(404, "INVALID", "Change, Reset");
+    call(post("/commands/Chnage", "{}", MAY_REPEAT))
+        .assertProblem(
+            404, "INVALID", "'Chnage' is unknown; use one of these names: Change, Reset");
     call(post(CHANGE + "?cents=1", "", MAY_REPEAT)).assertProblem(400, "INVALID", "in the body");
     Reply get = call(head("GET /commands/Reset", MAY_REPEAT));
     get.assertProblem(405, "INVALID", "use POST");

@@ -99,7 +99,7 @@ final class HttpCall extends ServerCall<InputStream, Response> {
     }
     if (!status.isOk() || response == null) {
       answer(failure != null ? failure : Failures.unknown("INTERNAL", status.toString()));
-    } else if (head.isUnknown()) {
+    } else if (head.unknownName() != null) {
       HttpRequests.Refusal refusal = HttpRequests.unknownName(head, response);
       port.meters.onFailure(refusal.failure());
       answer(HttpResponses.of(refusal));
