@@ -65,6 +65,8 @@ class KeptReleaseTest {
     assertThat(report.toString())
         .containsPattern("\nChecked: .*invariants.*upgrade and rollback, the raise");
     assertThat(report.onTimeCalls()).containsOnlyKeys(2, 4);
+    assertThat(report.excused())
+        .containsEntry("a kept jar was not scanned for clocks and random numbers", 1L);
     assertThatIllegalArgumentException()
         .isThrownBy(() -> simulation.fromVersion(1))
         .withMessageContaining("below version 2 of the kept release; remove the call");
