@@ -105,6 +105,12 @@ class HttpRoutesTest extends RemoteFixture {
   }
 
   @Test
+  void bodyMayComeFromAFileThatWindowsSaved() throws Exception {
+    String body = "\uFEFF{\r\n  \"cents\": 500\r\n}\r\n";
+    assertThat(call(post(CHANGE, body, "Idempotency-Key: a")).ok()).isEqualTo("\"500\"");
+  }
+
+  @Test
   void oneConnectionServesEveryRouteAndOutlivesARefusal() throws Exception {
     RawHttp http = closing(new RawHttp(server));
     Reply first = http.call(post(CHANGE, "{\"cents\": 500}", "Idempotency-Key: a"));
