@@ -37,14 +37,14 @@ public final class Releases {
   private static final Map<Machine, Start> latestStarts = new HashMap<>();
   private static final Deque<Boolean> callers = new ArrayDeque<>();
   private static boolean isOld;
-  private static Consumer<Machine> onOldStart = machine -> {};
+  private static Consumer<Machine> beforeOldAction = machine -> {};
 
   private Releases() {}
 
-  /** Forgets the previous seed. The listener gets each machine that starts the old release. */
+  /** Forgets the previous seed. The listener gets the machine before each old action. */
   public static void beginSeed(Consumer<Machine> listener) {
     latestStarts.clear();
-    onOldStart = listener;
+    beforeOldAction = listener;
   }
 
   /** The ids of the machines whose latest process in this seed was of the old release. */
@@ -59,7 +59,11 @@ public final class Releases {
   /** Wraps each action that {@link Machine#run} gets, so that it runs as the process's release. */
   public static Runnable inProcess(Machine machine, Runnable action) {
     return () -> {
-      enter(startOf(machine).isOld());
+      boolean runsOld = startOf(machine).isOld();
+      if (runsOld) {
+        beforeOldAction.accept(machine);
+      }
+      enter(runsOld);
       try {
         action.run();
       } finally {
@@ -76,9 +80,6 @@ public final class Releases {
       start = new Start(machine.boot(), MODE.equals("mixed") ? drawsOld : MODE.equals("old"));
       latestStarts.put(machine, start);
       (start.isOld() ? OLD : NEW).starts++;
-      if (start.isOld()) {
-        onOldStart.accept(machine);
-      }
     }
     return start;
   }

@@ -2,6 +2,7 @@
 package dev.balsa.raft.simulator.tool;
 
 import dev.balsa.ci.mixed.Exemption;
+import dev.balsa.ci.mixed.OldProcesses;
 import dev.balsa.ci.mixed.Releases;
 import dev.balsa.raft.simulator.Profile;
 import dev.balsa.raft.simulator.SeedResult;
@@ -9,10 +10,11 @@ import java.io.PrintWriter;
 import java.lang.reflect.RecordComponent;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -54,13 +56,15 @@ public final class MixedSearch implements Callable<Integer> {
   private boolean printsHashes;
 
   private final PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
-  private final Map<Exemption, Long> exempted = new EnumMap<>(Exemption.class);
   private final TimeShares shares;
 
   /** Empty if all profiles share the time. */
   private List<Profile> inTurn = List.of();
 
-  private long seedsWithBoth;
+  /** Those that ran both releases, and were neither vacuous nor ended by an exemption. */
+  private long conclusiveSeeds;
+
+  private long exemptedSeeds;
   private boolean hasFailed;
 
   private MixedSearch(long rotation) {
@@ -81,15 +85,18 @@ public final class MixedSearch implements Callable<Integer> {
       return CommandLine.ExitCode.USAGE;
     }
     long end = System.nanoTime() + Duration.ofSeconds(seconds).toNanos();
+    TimedSearch search =
+        new TimedSearch(
+            out, this::run, seed -> profile(seed).name(), this::replay, shares::onEnded);
+    Stream.of(Exemption.values()).forEach(each -> search.addExcuse(each.toString(), each.total()));
     boolean hasPassed =
-        new TimedSearch(out, this::run, seed -> profile(seed).name(), this::replay, shares::onEnded)
-            .run(
-                firstSeed,
-                1,
-                seed ->
-                    !(stopsAtFailure && hasFailed)
-                        && (seconds > 0 ? System.nanoTime() - end < 0 : seed - firstSeed < seeds),
-                seconds > 0 ? HANG_TIMEOUT.plusSeconds(seconds) : HANG_TIMEOUT.multipliedBy(seeds));
+        search.run(
+            firstSeed,
+            1,
+            seed ->
+                !(stopsAtFailure && hasFailed)
+                    && (seconds > 0 ? System.nanoTime() - end < 0 : seed - firstSeed < seeds),
+            seconds > 0 ? HANG_TIMEOUT.plusSeconds(seconds) : HANG_TIMEOUT.multipliedBy(seeds));
     return reportReleases() && hasPassed ? 0 : 1;
   }
 
@@ -110,19 +117,18 @@ public final class MixedSearch implements Callable<Integer> {
   }
 
   private SeedResult run(long seed) {
-    Exemption.OldStarts old = new Exemption.OldStarts();
-    Releases.beginSeed(old::add);
+    OldProcesses old = new OldProcesses();
+    Releases.beginSeed(old::observe);
     long oldStarts = Releases.OLD.starts;
     long newStarts = Releases.NEW.starts;
     Subject subject = subject(seed);
     SeedResult result = subject.run(subject.faults(), printsTrace ? out::println : null);
-    if (Releases.OLD.starts > oldStarts && Releases.NEW.starts > newStarts) {
-      seedsWithBoth++;
-    }
+    boolean ranBoth = Releases.OLD.starts > oldStarts && Releases.NEW.starts > newStarts;
     if (printsHashes) {
       out.println(seed + " " + result.traceHash());
     }
     if (result.violation() == null) {
+      conclusiveSeeds += ranBoth && !result.isVacuous() ? 1 : 0;
       return result;
     }
     Exemption exemption = Exemption.of(result.violation(), RELEASE, old).orElse(null);
@@ -131,21 +137,27 @@ public final class MixedSearch implements Callable<Integer> {
       out.println("at the end of seed " + seed + ", these were old: " + Releases.oldMachines());
       return result;
     }
-    exempted.merge(exemption, 1L, Long::sum);
+    exemptedSeeds++;
     out.printf("exempted %s, seed %s: %s%n", subject.profile().name(), seed, exemption);
-    return withoutViolation(result);
+    return excused(result, exemption);
   }
 
-  private static SeedResult withoutViolation(SeedResult result) {
+  /** A copy with the exemption's mark in place of the violation. */
+  private static SeedResult excused(SeedResult result, Exemption exemption) {
+    SortedSet<String> marks = new TreeSet<>(result.marks());
+    marks.add(exemption.mark());
     RecordComponent[] components = SeedResult.class.getRecordComponents();
     Class<?>[] types = new Class<?>[components.length];
     Object[] values = new Object[components.length];
     try {
       for (int i = 0; i < components.length; i++) {
         types[i] = components[i].getType();
-        if (!components[i].getName().equals("violation")) {
-          values[i] = components[i].getAccessor().invoke(result);
-        }
+        values[i] =
+            switch (components[i].getName()) {
+              case "violation" -> null;
+              case "marks" -> marks;
+              default -> components[i].getAccessor().invoke(result);
+            };
       }
       return SeedResult.class.getConstructor(types).newInstance(values);
     } catch (ReflectiveOperationException e) {
@@ -160,20 +172,19 @@ public final class MixedSearch implements Callable<Integer> {
             RELEASE, Releases.MODE, seed, subject.profile().name(), subject.duration().toSeconds());
   }
 
-  /** Returns whether each release that was to run has run. */
+  /** Returns false if a mixed search has passed without evidence. */
   private boolean reportReleases() {
-    exempted.forEach((why, count) -> out.printf("ended early in %s seeds: %s%n", count, why));
     out.printf(
         "starts: old %s, new %s; calls of methods that differ: old %s, new %s;"
-            + " seeds with both releases %s; exemptions for the old release %s%n",
+            + " seeds that passed with both releases %s, that an exemption ended %s%n",
         Releases.OLD.starts,
         Releases.NEW.starts,
         Releases.OLD.calls,
         Releases.NEW.calls,
-        seedsWithBoth,
-        exempted.values().stream().mapToLong(Long::longValue).sum());
-    if (Releases.MODE.equals("mixed") && seedsWithBoth == 0) {
-      out.println("FAILED: no seed ran both releases; run more seeds");
+        conclusiveSeeds,
+        exemptedSeeds);
+    if (Releases.MODE.equals("mixed") && conclusiveSeeds == 0 && !hasFailed) {
+      out.println("FAILED: each seed ran one release, was vacuous or was exempted; run more seeds");
       return false;
     }
     return true;

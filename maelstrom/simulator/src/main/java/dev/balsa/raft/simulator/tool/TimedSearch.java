@@ -10,6 +10,7 @@ import dev.balsa.raft.simulator.coverage.Marks;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -43,6 +44,7 @@ final class TimedSearch {
   private final Map<String, Long> withheld = new TreeMap<>();
   private final Set<Long> running = new TreeSet<>();
   private final Set<String> profiles = new TreeSet<>();
+  private final Map<String, Excuse.Total> totalOfReason = new LinkedHashMap<>();
   private SimulationReport report = SimulationReport.NONE;
   private long next;
   private long failures;
@@ -58,6 +60,14 @@ final class TimedSearch {
     this.profileOf = profileOf;
     this.replayHint = replayHint;
     this.onEnded = onEnded;
+    for (Excuse excuse : Excuse.values()) {
+      totalOfReason.put(excuse.reason(), excuse.total());
+    }
+  }
+
+  /** Also counts the seeds with the mark {@link Excuse#PREFIX} and this reason in this total. */
+  synchronized void addExcuse(String reason, Excuse.Total total) {
+    totalOfReason.put(reason, total);
   }
 
   /**
@@ -154,10 +164,10 @@ final class TimedSearch {
   /** Prints a line for each reason that belongs to this total, and returns their sum. */
   private long printExemptions(Excuse.Total total) {
     long sum = 0;
-    for (Excuse excuse : Excuse.values()) {
-      long count = report.marks().getOrDefault(excuse.toString(), 0L);
-      if (excuse.total() == total && count > 0) {
-        out.printf("excused in %s seeds: %s (%s)%n", count, excuse.reason(), total);
+    for (Map.Entry<String, Excuse.Total> excuse : totalOfReason.entrySet()) {
+      long count = report.marks().getOrDefault(Excuse.PREFIX + excuse.getKey(), 0L);
+      if (excuse.getValue() == total && count > 0) {
+        out.printf("excused in %s seeds: %s (%s)%n", count, excuse.getKey(), total);
         sum += count;
       }
     }
