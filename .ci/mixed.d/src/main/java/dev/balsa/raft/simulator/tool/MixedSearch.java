@@ -28,6 +28,7 @@ import picocli.CommandLine.Option;
 @Command(name = "mixed")
 public final class MixedSearch implements Callable<Integer> {
   private static final Duration HANG_TIMEOUT = Duration.ofMinutes(10);
+  private static final int SEEDS_FOR_EVIDENCE = 20;
   private static final List<String> ALL = List.of("all");
   private static final String RELEASE = System.getProperty("balsa.release", "unknown");
 
@@ -93,11 +94,24 @@ public final class MixedSearch implements Callable<Integer> {
         search.run(
             firstSeed,
             1,
-            seed ->
-                !(stopsAtFailure && hasFailed)
-                    && (seconds > 0 ? System.nanoTime() - end < 0 : seed - firstSeed < seeds),
+            seed -> mayStart(seed - firstSeed, end),
             seconds > 0 ? HANG_TIMEOUT.plusSeconds(seconds) : HANG_TIMEOUT.multipliedBy(seeds));
     return reportReleases() && hasPassed ? 0 : 1;
+  }
+
+  private boolean mayStart(long started, long endNanos) {
+    if (stopsAtFailure && hasFailed) {
+      return false;
+    }
+    if (seconds == 0) {
+      return started < seeds;
+    }
+    // A short search may have time for only one seed, and must not fail by chance.
+    return System.nanoTime() - endNanos < 0 || (lacksEvidence() && started < SEEDS_FOR_EVIDENCE);
+  }
+
+  private boolean lacksEvidence() {
+    return Releases.MODE.equals("mixed") && conclusiveSeeds == 0 && !hasFailed;
   }
 
   private Profile profile(long seed) {
@@ -183,7 +197,7 @@ public final class MixedSearch implements Callable<Integer> {
         Releases.NEW.calls,
         conclusiveSeeds,
         exemptedSeeds);
-    if (Releases.MODE.equals("mixed") && conclusiveSeeds == 0 && !hasFailed) {
+    if (lacksEvidence()) {
       out.println("FAILED: each seed ran one release, was vacuous or was exempted; run more seeds");
       return false;
     }
