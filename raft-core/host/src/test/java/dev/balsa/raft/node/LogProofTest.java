@@ -62,6 +62,30 @@ class LogProofTest {
   @Test
   void membersThatTheLogDoesNotNameGiveTheProof() throws IOException {
     MemoryLogEngine disk = hosts.stop(1);
+    replaceTheOtherMembers();
+    startWithFinding(1, disk);
+    assertProven(1);
+  }
+
+  @Test
+  void newerMembersThatLackACommittedEntryAreNoProof() throws IOException {
+    hosts.stopAll();
+    MemoryLogEngine two = hosts.member(2).disk.copy();
+    MemoryLogEngine three = hosts.member(3).disk.copy();
+    cluster.all().forEach(member -> hosts.restart(member.id));
+    for (int i = 0; i < 3; i++) {
+      hosts.write("real");
+    }
+    hosts.stopAll();
+    hosts.start(2, two);
+    hosts.start(3, three);
+    replaceTheOtherMembers();
+    startWithFinding(1, hosts.member(1).disk);
+    cluster.tick(100);
+    assertKept(1, "lacks the committed entry");
+  }
+
+  private void replaceTheOtherMembers() {
     cluster.tick(40);
     for (long id = 4; id <= 5; id++) {
       cluster.join(id);
@@ -74,9 +98,6 @@ class LogProofTest {
       cluster.tick(60);
     }
     assertThat(cluster.leader().status().membership().voters().toArray()).containsExactly(1, 4, 5);
-
-    startWithFinding(1, disk);
-    assertProven(1);
   }
 
   private void change(MembershipChange change) {

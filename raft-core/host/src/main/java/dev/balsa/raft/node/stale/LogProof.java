@@ -241,8 +241,8 @@ public final class LogProof {
     if (claim == null || !answer.equals(queryOf(claim).answer(answer.route(), answer.kind()))) {
       return;
     }
-    if (answer.kind() != LogCheck.Kind.HELD && !claim.membership.contains(answer.from())) {
-      // It may never have had this group, so its objection would mislead the operator.
+    if (answer.kind() == LogCheck.Kind.LEFT && !claim.membership.contains(answer.from())) {
+      // It may have left long ago, so the advice to delete the group would mislead the operator.
       return;
     }
     String peer = "member " + MemberId.text(answer.from());
