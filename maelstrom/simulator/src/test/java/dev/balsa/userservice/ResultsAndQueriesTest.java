@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.userservice;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.service.Returns;
 import dev.balsa.raft.simulator.Simulation;
 import dev.balsa.raft.simulator.kit.TestMachine;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -39,6 +42,30 @@ class ResultsAndQueriesTest {
       assertThat(shop.ask(Shop::answer, new Shop.Get(cart.id())).items()).containsExactly("tea");
       assertThat(shop.<Integer>read(machine -> ((Counting) machine).lookups)).isEqualTo(2);
     }
+  }
+
+  /** What a correct test prints that reads a cart with one item of this length so many times. */
+  private static String notesOf(int itemLength, int reads) {
+    PrintStream original = System.err;
+    var printed = new ByteArrayOutputStream();
+    System.setErr(new PrintStream(printed, true, UTF_8));
+    try (var shop = start(Shop::new)) {
+      long id = shop.call(new Shop.Open()).id();
+      shop.call(new Shop.Add(id, "x".repeat(itemLength)));
+      for (int i = 0; i < reads; i++) {
+        shop.ask(Shop::answer, new Shop.Get(id));
+      }
+    } finally {
+      System.setErr(original);
+    }
+    return printed.toString(UTF_8);
+  }
+
+  @Test
+  void checkThatIsCutShortSaysSoAndFailsNothing() {
+    assertThat(notesOf(1, 200)).doesNotContain("Balsa note");
+    assertThat(notesOf(1, 1_000)).containsOnlyOnce("Balsa note").contains("after 1,000 results");
+    assertThat(notesOf(200_000, 50)).contains("stopped after 16 MiB", "exceed 32 KiB");
   }
 
   @Test

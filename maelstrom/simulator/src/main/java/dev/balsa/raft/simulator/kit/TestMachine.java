@@ -87,7 +87,7 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
       WalConfig.of(Path.of("log"), new SimulatedFileSystem()).withSegmentBytes(1 << 20);
   private final NewMachines newMachines = new NewMachines();
   private final Warnings warnings = new Warnings();
-  private final ReadCheck reads = new ReadCheck(warnings::add);
+  private final ReadCheck reads = new ReadCheck(warnings::add, warnings::note);
   private final Set<Class<?>> scanned = new LinkedHashSet<>();
   private Supplier<? extends M> machines;
   private @Nullable TwinFeed twin;
@@ -569,7 +569,8 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
       RaftNode<Applied<R>> node = runner.host.group(1, hosted, Members.of("1=test:1"));
       runner.host.start();
       MachineControl control = machine.machineControl().orElseThrow();
-      return new Run<>(runner, node, machine, new SharingCheck(control, warnings::add));
+      return new Run<>(
+          runner, node, machine, new SharingCheck(control, warnings::add, warnings::note));
     } catch (IOException | RuntimeException | Error e) {
       stop(runner);
       throw e;

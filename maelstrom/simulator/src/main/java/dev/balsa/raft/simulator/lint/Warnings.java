@@ -17,6 +17,7 @@ public final class Warnings {
 
   private final Map<String, Warning> found = new LinkedHashMap<>();
   private final Set<String> allowed = new LinkedHashSet<>();
+  private final Set<String> notes = new LinkedHashSet<>();
   private boolean areFatal;
 
   public void makeFatal() {
@@ -54,6 +55,11 @@ public final class Warnings {
     }
   }
 
+  /** Says what a check did not look at. That is no mistake of the machine, so it is never fatal. */
+  public void note(String text) {
+    notes.add(text);
+  }
+
   /** Removes and returns those found so far. */
   public List<String> drain() {
     List<String> texts = found.values().stream().map(Warning::toString).toList();
@@ -71,6 +77,8 @@ public final class Warnings {
   /** Prints to standard error, because tests usually turn Balsa's log off. */
   public void print() {
     found.values().forEach(warning -> System.err.println("Balsa warning: " + warning));
+    notes.forEach(note -> System.err.println("Balsa note: " + note));
+    notes.clear();
   }
 
   /** Whether the user expects that some drawn rows refuse the raise to this version. */

@@ -82,7 +82,7 @@ final class Replay<R, M extends TypedMachine<?, R>> implements AutoCloseable {
   private final Reference<R, M> reference;
   private final boolean usesTwin;
   private final boolean checksReads;
-  private final ReadCheck reads = new ReadCheck(this::onWarning);
+  private final ReadCheck reads;
   private final SharingCheck sharing;
   private final Set<Draw<?>> repeated = new LinkedHashSet<>();
   private List<QueryDraw<M>> lastQueries = List.of();
@@ -97,7 +97,8 @@ final class Replay<R, M extends TypedMachine<?, R>> implements AutoCloseable {
     this.earlier = new EarlierResults(control::nowMillis);
     this.reference = new Reference<>(machine);
     this.usesTwin = wantsTwin && isOnHeap();
-    this.sharing = new SharingCheck(control, this::onWarning);
+    this.reads = new ReadCheck(this::onWarning, spec.warnings()::note);
+    this.sharing = new SharingCheck(control, this::onWarning, spec.warnings()::note);
   }
 
   /**

@@ -33,16 +33,23 @@ public final class ReadCheck {
   private record Saved(@Nullable Object state, ByteBuffer bytes) {}
 
   private final Consumer<Warning> warnings;
+  private final Consumer<String> notes;
   private long encodedBytes;
 
-  public ReadCheck(Consumer<Warning> warnings) {
+  public ReadCheck(Consumer<Warning> warnings, Consumer<String> notes) {
+    this.notes = notes;
     this.warnings = warnings;
   }
 
   /** Returns or throws what the query does. A warning calls it {@code name}. */
   public <T extends @Nullable Object> T run(
       TypedMachine<?, ?> machine, String name, Supplier<T> query) {
-    Saved before = encodedBytes < MAX_ENCODED_BYTES ? save(machine) : null;
+    if (encodedBytes >= MAX_ENCODED_BYTES) {
+      notes.accept(
+          "the check for queries that change the state stopped after 16 MiB of encoded states. To check later queries, run them in a shorter test or on a smaller state.");
+      return query.get();
+    }
+    Saved before = save(machine);
     try {
       return query.get();
     } finally {

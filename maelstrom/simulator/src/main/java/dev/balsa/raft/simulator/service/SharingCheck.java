@@ -30,12 +30,14 @@ public final class SharingCheck {
   private record Kept(Object request, Supplier<byte[]> encoder, ByteBuffer content, int version) {}
 
   private final Consumer<Warning> warnings;
+  private final Consumer<String> notes;
   private final MachineControl control;
   private final Deque<Kept> kept = new ArrayDeque<>();
   private long keptBytes;
   private long results;
 
-  public SharingCheck(MachineControl control, Consumer<Warning> warnings) {
+  public SharingCheck(MachineControl control, Consumer<Warning> warnings, Consumer<String> notes) {
+    this.notes = notes;
     this.control = control;
     this.warnings = warnings;
   }
@@ -50,6 +52,14 @@ public final class SharingCheck {
 
   private void keep(Object request, Supplier<byte[]> encoder) {
     int limit = ++results <= FIRST_RESULTS ? MAX_KEPT : MAX_KEPT_LATER;
+    if (results == FIRST_RESULTS + 1) {
+      notes.accept(
+          "after 1,000 results, the check for shared results watched only the last 4 instead of 128. To check more, split the test.");
+    }
+    if (keptBytes > MAX_KEPT_BYTES) {
+      notes.accept(
+          "the check for shared results watched fewer than the last 128, because they exceed 32 KiB. To check more, test with smaller results.");
+    }
     while (kept.size() >= limit || keptBytes > MAX_KEPT_BYTES) {
       keptBytes -= kept.remove().content.remaining();
     }
