@@ -14,6 +14,7 @@ public enum Withheld {
   REORDERING_BELOW_LEVEL("a reordered write that needs a discard, below feature level 3"),
   DISK_FAULT("corruption or lost syncs, on a member that cannot be spared"),
   SECOND_DISK_FAULT("a further fault on a disk that is already corrupt"),
+  ONLY_SEGMENT("the loss of a log's only segment"),
   REPLACED_DISK("an empty or older disk, for a member that cannot be spared"),
   DATABASE("a lost, older or corrupt database, on a member that cannot be spared"),
   REPLACED_STATE("a call of replaceState, while no peer is sure to supply the state"),

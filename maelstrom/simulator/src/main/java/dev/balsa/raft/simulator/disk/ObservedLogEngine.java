@@ -92,8 +92,17 @@ public final class ObservedLogEngine implements LogEngine, Watch.Storage {
   }
 
   @Override
-  public boolean mayHaveLostCompaction() {
-    return disk.mayHaveLostCompaction();
+  public void excuseLosses(long group, Observed log, MemberLog found) {
+    if (!disk.mayHaveLostCompaction()) {
+      return;
+    }
+    log.forgetCompactionsAfter(found);
+    if (Durability.lost(log, found) != null && mayHaveDiscardedCorruptWrite(group)) {
+      // Only this replica's copy is excused. The group must still keep every committed entry.
+      disk.marks().on(Excuse.CORRUPT_WRITE_DISCARDED);
+      log.forgetLastWrite();
+      log.forgetCompactionsAfter(found);
+    }
   }
 
   @Override
@@ -173,14 +182,7 @@ public final class ObservedLogEngine implements LogEngine, Watch.Storage {
     if (recovered != null) {
       MemberLog found = read(delegate, member, recovered);
       requireWhole(found);
-      if (disk.mayHaveLostCompaction()) {
-        member.forgetCompactionsAfter(found);
-      }
-      if (hasDiscardedCorruptWrite(found)) {
-        // Only this member's copy is excused. The group must still keep every committed entry.
-        disk.marks().on(Excuse.CORRUPT_WRITE_DISCARDED);
-        member.onStarted(found);
-      }
+      excuseLosses(group, member, found);
       checker.onRecovered(member, found);
       member.onStarted(found);
     }
@@ -188,13 +190,17 @@ public final class ObservedLogEngine implements LogEngine, Watch.Storage {
   }
 
   /**
-   * Whether the start took an acknowledged write that has become corrupt for a torn one. That is
-   * safe only if the replica is stored as withdrawn, so that it neither votes nor acknowledges.
+   * Whether the start may have taken an acknowledged write that has become corrupt for a torn one.
+   * That is safe only if the replica is stored as withdrawn, so that it neither votes nor
+   * acknowledges.
    */
-  private boolean hasDiscardedCorruptWrite(MemberLog found) throws IOException {
-    return disk.mayHaveDiscardedCorruptWrite()
-        && Durability.lost(member, found) != null
-        && directoryState().withdrawnGroups().contains(Observed.GROUP);
+  private boolean mayHaveDiscardedCorruptWrite(long group) {
+    try {
+      return disk.mayHaveDiscardedCorruptWrite()
+          && directoryState().withdrawnGroups().contains(group);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** A log whose end is missing as if it had never been looks whole. */

@@ -551,7 +551,12 @@ public final class SimulatedDisk {
    * damage from a torn write because no single fault hits a record and its second identifier.
    */
   public boolean damage(Damage damage, SeededRandom own) {
-    return damage(damage.ailment(), damage.toString(), target -> damage.befall(target, own));
+    boolean hasHit =
+        damage(damage.ailment(), damage.toString(), target -> damage.befall(target, own));
+    if (hasHit && damage == Damage.REMOVED && damagedFile != null && files.exists(damagedFile)) {
+      marks.withhold(Withheld.ONLY_SEGMENT);
+    }
+    return hasHit;
   }
 
   /** The same for any fault, which returns the file that it has hit. */

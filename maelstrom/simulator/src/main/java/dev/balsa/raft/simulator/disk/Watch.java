@@ -33,8 +33,8 @@ public final class Watch {
     /** By group: the logs that it has held since they were last lost or deleted. */
     Map<Long, Observed> logs();
 
-    /** Whether repair may have skipped a corrupt compaction record. */
-    boolean mayHaveLostCompaction();
+    /** Releases the log from what repair may skip: a corrupt compaction record or last write. */
+    void excuseLosses(long group, Observed log, MemberLog found);
 
     Entry read(long group, long index);
   }
@@ -168,9 +168,7 @@ public final class Watch {
     checkers = life == null ? null : life.checkers();
     all.onTerm(group, null, started.state().term());
     MemberLog found = MemberLog.of(started, entries(disk, started));
-    if (disk.mayHaveLostCompaction()) {
-      log.forgetCompactionsAfter(found);
-    }
+    disk.excuseLosses(group, log, found);
     check(each -> each.onRecovered(log, found));
     log.onStarted(found);
   }

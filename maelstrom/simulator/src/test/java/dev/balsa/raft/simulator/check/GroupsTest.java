@@ -36,9 +36,7 @@ class GroupsTest {
 
   private record Disk(long member, Map<Long, Observed> logs) implements Watch.Storage {
     @Override
-    public boolean mayHaveLostCompaction() {
-      return false;
-    }
+    public void excuseLosses(long group, Observed log, MemberLog found) {}
 
     @Override
     public Entry read(long group, long index) {
