@@ -53,9 +53,14 @@ balsa_version() {
 # balsa_identify: the version, the preview and the commit. In a checkout they are what a build would put into the jars now; see
 # record-release in pom.xml.
 balsa_identify() {
-  local preview commit
+  local preview commit jar line all=''
   if [ -n "$BALSA_PACKAGED" ]; then
-    printf '%s\n' "$(<"$BALSA_ROOT/RELEASE")"
+    # A jar may have been replaced. Without unzip, only the archive's own release is known.
+    for jar in "$BALSA_ROOT"/lib/*-"$(balsa_version)".jar; do
+      line=$(unzip -p "$jar" META-INF/balsa-release.txt 2>/dev/null) || continue
+      case " + $all + " in *" + $line + "*) ;; *) all=${all:+$all + }$line ;; esac
+    done
+    printf '%s\n' "${all:-$(<"$BALSA_ROOT/RELEASE")}"
     return
   fi
   preview=$(sed -n 's|.*<balsa.preview>\(.*\)</balsa.preview>.*|\1|p' "$BALSA_ROOT/pom.xml")

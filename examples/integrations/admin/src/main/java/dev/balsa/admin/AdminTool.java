@@ -124,7 +124,7 @@ public final class AdminTool {
           .setErr(terminal.err)
           .setExpandAtFiles(false)
           .setExecutionExceptionHandler((failure, line, parsed) -> tool.report(failure))
-          .execute(arguments);
+          .execute(SqlCommand.protectComments(arguments));
     } finally {
       tool.endpoints.close();
     }

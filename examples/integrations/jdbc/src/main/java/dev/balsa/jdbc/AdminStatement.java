@@ -47,7 +47,16 @@ final class AdminStatement {
   private static final Set<String> UNBOUNDED =
       Set.of("replicate", "padl", "padr", "padc", "mode", "lower_quartile", "upper_quartile");
 
-  private record Instruction(String opcode, String operand) {}
+  private static final String TABLES =
+      "'SELECT name, sql FROM sqlite_master' lists the tables and indexes with their columns";
+
+  private record Instruction(String opcode, String operand) {
+    /** A virtual table, or an aggregate that may keep all its values. */
+    boolean canGrow() {
+      return opcode.equals("VOpen")
+          || (opcode.equals("AggStep") && !operand.matches("(count|sum|total|avg|min|max)\\(.*"));
+    }
+  }
 
   private final String source;
   private final int maxRows;
@@ -65,7 +74,7 @@ final class AdminStatement {
   Answer runOn(ReportConnection connection) {
     SqlText text = checkedText();
     try {
-      return connection.runLast((sql, guard) -> run(sql, text, guard));
+      return connection.runLast((sql, guard) -> run(connection, sql, text, guard));
     } catch (SQLException e) {
       String why = String.valueOf(e.getMessage());
       if (e.getErrorCode() == SQLiteErrorCode.SQLITE_READONLY.code) {
@@ -74,6 +83,8 @@ final class AdminStatement {
         why =
             "a value or a sorted row is over this statement's limit of %s bytes; read fewer columns, or use length()"
                 .formatted(maxValueBytes);
+      } else if (why.matches("(?s).*no such (table|column).*")) {
+        why += "; " + TABLES;
       }
       throw new IllegalArgumentException(why, e);
     }
@@ -86,7 +97,9 @@ final class AdminStatement {
    */
   private SqlText checkedText() {
     List<SqlText> statements = SqlText.of(source, /* isH2= */ false).statements();
-    if (statements.size() != 1) {
+    if (statements.isEmpty()) {
+      throw new IllegalArgumentException("the statement is empty, or all of it is a comment");
+    } else if (statements.size() > 1 && !statements.get(0).isAny(0, ".", "\\")) {
       throw new IllegalArgumentException(
           "expected one statement, but got %s; send one at a time".formatted(statements.size()));
     }
@@ -95,14 +108,28 @@ final class AdminStatement {
     boolean isExplainedWrite =
         first > 0 && text.isAny(first, "INSERT", "REPLACE", "UPDATE", "DELETE");
     if (!text.isAny(first, "SELECT", "VALUES", "WITH") && !isExplainedWrite) {
-      throw new IllegalArgumentException(
-          "the statement must only read, but has '%s'; use SELECT, VALUES, WITH or EXPLAIN, and for a pragma its function, such as pragma_table_info('t')"
-              .formatted(text.word(first)));
+      throw new IllegalArgumentException(advice(text.word(first), first > 0));
     }
     return text;
   }
 
-  private Answer run(Sql sql, SqlText text, QueryGuard guard) throws SQLException {
+  private static String advice(String word, boolean isExplained) {
+    if (word.matches("[.\\\\]|SHOW|DESC|DESCRIBE")) {
+      return "commands such as .tables, \\dt or SHOW belong to other SQL shells; %s, and --json changes the output"
+          .formatted(TABLES);
+    } else if (isExplained && word.matches("ANALYZE|VERBOSE|QUERY|PLAN|\\(|")) {
+      return "to see a plan, write EXPLAIN QUERY PLAN and then the statement";
+    } else if (word.matches(
+        "INSERT|REPLACE|UPDATE|DELETE|TRUNCATE|CREATE|ALTER|DROP|PRAGMA|ATTACH|DETACH|VACUUM|ANALYZE|REINDEX|BEGIN|COMMIT|END|ROLLBACK|SAVEPOINT|RELEASE")) {
+      return "the statement must only read, but has '%s'; use SELECT, VALUES, WITH or EXPLAIN, and for a pragma its function, such as pragma_table_info('t')"
+          .formatted(word);
+    }
+    return "syntax error near '%s'; check the spelling, and begin with SELECT, VALUES, WITH or EXPLAIN"
+        .formatted(word);
+  }
+
+  private Answer run(ReportConnection report, Sql sql, SqlText text, QueryGuard guard)
+      throws SQLException {
     SQLiteConnection connection = sql.connection().unwrap(SQLiteConnection.class);
     connection.setLimit(SQLiteLimits.SQLITE_LIMIT_VDBE_OP, MAX_INSTRUCTIONS);
     connection.setLimit(SQLiteLimits.SQLITE_LIMIT_LENGTH, maxValueBytes);
@@ -120,11 +147,37 @@ final class AdminStatement {
         int values = (int) program.stream().filter(each -> PRODUCERS.contains(each.opcode)).count();
         maxValueBytes = Math.min(maxValueBytes, MAX_MEMORY_BYTES / Math.max(1, values));
         connection.setLimit(SQLiteLimits.SQLITE_LIMIT_LENGTH, maxValueBytes);
+        report.addMemoryCheck(memoryCheck(sql, program, guard));
       }
       // Unlike executeQuery, this lets SQLite refuse a write that returns no rows.
       statement.execute();
       return read(statement.getResultSet(), guard);
     }
+  }
+
+  /** Bounds what the limit on values does not: aggregates, temporary tables and merges. */
+  private SqliteInterrupter.Check memoryCheck(Sql sql, List<Instruction> program, QueryGuard guard)
+      throws SQLException {
+    long tables =
+        program.stream().filter(each -> each.opcode.matches("SorterOpen|Open[EA].*")).count();
+    // The figure is the whole process's, so it must not stop a statement that cannot be the cause.
+    boolean canGrow = tables > 8 || program.stream().anyMatch(Instruction::canGrow);
+    // A sort writes runs of the cache's size. One instruction then loads a row of every run, and
+    // cannot be stopped. So the runs are long, and the more there are, the shorter a row must be.
+    long runBytes = Math.max(2 << 20, (32 << 20) / Math.max(1, tables));
+    sql.execute("PRAGMA cache_size = -" + (runBytes >> 10));
+    SQLiteConnection connection = sql.connection().unwrap(SQLiteConnection.class);
+    long memoryBefore = ProcessCounters.nativeBytes();
+    long writtenBefore = ProcessCounters.bytesWrittenByThread();
+    return () -> {
+      long runs =
+          1 + Math.max(0, ProcessCounters.bytesWrittenByThread() - writtenBefore) / runBytes;
+      maxValueBytes = (int) Math.min(maxValueBytes, MAX_MEMORY_BYTES / runs);
+      connection.setLimit(SQLiteLimits.SQLITE_LIMIT_LENGTH, maxValueBytes);
+      if (canGrow && ProcessCounters.nativeBytes() - memoryBefore > MAX_MEMORY_BYTES) {
+        guard.stop("the member's memory grew by over 256 MiB (does a join lack its condition?)");
+      }
+    };
   }
 
   /** Unlike the text, the program also shows the calls in a view. They read as {@code padl(2)}. */

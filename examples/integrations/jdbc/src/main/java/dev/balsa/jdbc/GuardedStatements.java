@@ -17,7 +17,7 @@ final class GuardedStatements {
     T run() throws SQLException;
   }
 
-  private final Interrupter interrupter;
+  final Interrupter interrupter;
 
   /** The guard of the innermost running statement; null if that must not be stopped. */
   private @Nullable QueryGuard watched;

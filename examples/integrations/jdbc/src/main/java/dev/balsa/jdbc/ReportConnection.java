@@ -6,6 +6,7 @@ import dev.balsa.raft.query.QueryGuard;
 import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.MachineContext;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Objects;
@@ -42,7 +43,9 @@ final class ReportConnection implements SqlReader.Source {
     this.context = context;
     this.clock = clock;
     this.onStateGone = onStateGone;
-    this.sql = SqliteSpace.open(context.directory().resolve(database.fileName), "?mode=ro");
+    // Without foreign keys, the plan of a write would omit its searches for child rows.
+    Path file = context.directory().resolve(database.fileName);
+    this.sql = SqliteSpace.open(file, "?mode=ro&foreign_keys=true");
     try {
       // The first read fixes what the transaction sees.
       var unused = SqliteSpace.number(sql, "PRAGMA schema_version");
@@ -104,6 +107,10 @@ final class ReportConnection implements SqlReader.Source {
   <T> T runLast(Use<T> use) throws SQLException {
     QueryGuard guard = Objects.requireNonNull(QueryGuard.current());
     return prepare().run(guard, /* isWrite= */ false, () -> use.run(sql, guard));
+  }
+
+  synchronized void addMemoryCheck(SqliteInterrupter.Check check) throws SQLException {
+    ((SqliteInterrupter) prepare().interrupter).addMemoryCheck(check);
   }
 
   /** Not after the close, when it would discard the database that has replaced this one. */

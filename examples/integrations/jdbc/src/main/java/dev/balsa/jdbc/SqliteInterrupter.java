@@ -36,6 +36,10 @@ final class SqliteInterrupter extends ProgressHandler implements Interrupter {
           SQLiteErrorCode.SQLITE_IOERR_WRITE,
           SQLiteErrorCode.SQLITE_NOMEM);
 
+  interface Check {
+    void run() throws SQLException;
+  }
+
   private final SqlDatabase database;
   private final Sql sql;
   private final List<File> disks;
@@ -47,6 +51,7 @@ final class SqliteInterrupter extends ProgressHandler implements Interrupter {
   /** Weak, because a guard refers to its answer. */
   private @Nullable WeakReference<QueryGuard> measured;
 
+  private Check extraCheck = () -> {};
   private long checkedNanos = System.nanoTime();
 
   private SqliteInterrupter(SqlDatabase database, Sql sql, @Nullable File growing)
@@ -65,6 +70,12 @@ final class SqliteInterrupter extends ProgressHandler implements Interrupter {
     return handler;
   }
 
+  /** Calls back more often, because every second instruction can take megabytes. */
+  void addMemoryCheck(Check check) throws SQLException {
+    extraCheck = check;
+    setHandler(sql.connection(), 32, this);
+  }
+
   @Override
   public void watch(@Nullable QueryGuard next) {
     guard = next;
@@ -80,6 +91,11 @@ final class SqliteInterrupter extends ProgressHandler implements Interrupter {
     if (now - checkedNanos > DISK_CHECK_NANOS) {
       checkedNanos = now;
       checkDisk(query);
+      try {
+        extraCheck.run();
+      } catch (SQLException e) {
+        query.stop("its memory cannot be limited: " + e.getMessage());
+      }
     }
     return query.mustStop() ? 1 : 0;
   }

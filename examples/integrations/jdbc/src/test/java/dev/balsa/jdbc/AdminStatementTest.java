@@ -9,10 +9,12 @@ import dev.balsa.raft.service.TypedGroup;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
@@ -22,7 +24,14 @@ class AdminStatementTest {
 
   @BeforeEach
   void start() throws IOException {
-    var schema = List.of("CREATE TABLE t (a)", "CREATE INDEX by_a ON t (a)");
+    var schema =
+        List.of(
+            "CREATE TABLE t (a)",
+            "CREATE INDEX by_a ON t (a)",
+            "CREATE TABLE parent (id INTEGER PRIMARY KEY)",
+            "CREATE TABLE child (p REFERENCES parent)",
+            "CREATE TABLE follower (p REFERENCES parent ON DELETE CASCADE)",
+            "CREATE TABLE late (p REFERENCES parent DEFERRABLE INITIALLY DEFERRED)");
     group = SoleMember.start(root, new Scripted(SqlDatabase.sqlite(), schema), options -> {});
     group.execute("INSERT INTO t VALUES (1)").join();
   }
@@ -65,6 +74,72 @@ class AdminStatementTest {
     assertThat(run("EXPLAIN QUERY PLAN DELETE FROM t WHERE a = ?").toString()).contains("by_a");
     assertThat(run("SELECT name FROM sqlite_master").toString()).contains("by_a");
     assertThat(AdminSql.sourceOf(new Scripted(SqlDatabase.h2(), List.of()))).isEmpty();
+  }
+
+  @Test
+  void planShowsTheScansOfForeignKeys() {
+    for (String write :
+        List.of(
+            "DELETE FROM parent WHERE id = ?",
+            "UPDATE parent SET id = ? WHERE id = ?",
+            "REPLACE INTO parent VALUES (?)")) {
+      assertThat(run("EXPLAIN QUERY PLAN " + write).toString())
+          .contains("SCAN child", "SCAN follower", "SCAN late");
+    }
+    assertThat(run("EXPLAIN QUERY PLAN INSERT INTO parent VALUES (?)").toString())
+        .contains("SCAN late");
+  }
+
+  @Test
+  void adviceFitsTheMistake() {
+    for (String habit :
+        List.of(".tables", "\\dt", "\\d t", "SHOW TABLES;", ".headers on\nSELECT 1; SELECT 2")) {
+      assertFails(habit, "other SQL shells; 'SELECT name, sql FROM sqlite_master'");
+    }
+    assertThat(run("SELECT name, sql FROM sqlite_master").toString()).contains("TABLE t (a)");
+    assertFails("SELECT * FROM information_schema.tables", "FROM sqlite_master");
+    assertFails("SELCT 1", "near 'SELCT'; check the spelling");
+    assertFails("EXPLAIN ANALYZE SELECT 1", "write EXPLAIN QUERY PLAN");
+    assertFails("-- SELECT 1", "all of it is a comment");
+  }
+
+  private static String count(int rows) {
+    return "WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT %s) ".formatted(rows);
+  }
+
+  /** Unchecked, each statement would take 600 MB, and then fail for another reason or succeed. */
+  @Test
+  void stopsAnAggregateButNotTheApplicationsReport() {
+    String value = "hex(zeroblob(50000 + i % 2))";
+    for (String aggregate :
+        List.of(
+            "json_group_array(%s)",
+            "jsonb_group_object(i, %s)",
+            "json_group_array(%s) OVER (ROWS BETWEEN CURRENT ROW AND UNBOUNDED FOLLOWING)")) {
+      String text = count(6000) + "SELECT " + aggregate.formatted(value) + " FROM n";
+      assertFails(text, OS.LINUX.isCurrentOs() ? "grew by over 256 MiB" : "limit of");
+    }
+    String large = count(3000) + "SELECT octet_length(json_group_array(" + value + ")) FROM n";
+    var report = group.report(m -> m.sqlReport(sql -> sql.query(large, row -> row.getInt(1))));
+    assertThat(report.join()).containsExactly(300_012_001);
+    assertThat(run(count(3) + "SELECT json_group_array(i) FROM n").rows())
+        .hasToString("[['[1,2,3]']]");
+  }
+
+  /** With SQLite's default runs of 2 MB, the merge would hold all 100 rows at once. */
+  @Test
+  void sortsLargeRowsInLittleMemory() {
+    long before = ProcessCounters.nativeBytes();
+    String rows = "SELECT zeroblob(3000000 + i) b FROM n ORDER BY -i";
+    var answer =
+        group.report(m -> AdminSql.sourceOf(m).orElseThrow().report(count(100) + rows, 1, 999));
+    long peak = before;
+    while (!answer.isDone()) {
+      peak = Math.max(peak, ProcessCounters.nativeBytes());
+      LockSupport.parkNanos(1_000_000);
+    }
+    assertThat(answer.join().isCut()).isTrue();
+    assertThat(peak - before).isLessThan(200 << 20);
   }
 
   @Test

@@ -3,12 +3,14 @@ package dev.balsa.examples.visits;
 
 import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
 import static dev.balsa.raft.waiting.Waits.await;
+import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.server.BalsaServer;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.sql.DriverManager;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -28,22 +30,8 @@ class AdminSqlTest {
 
   @Test
   void printsRowsAndStopsWithTheTool(@TempDir Path directory) throws Exception {
-    Map<String, Object> settings =
-        Map.of(
-            "id",
-            1,
-            "data-dir",
-            directory,
-            "members",
-            "1=127.0.0.1:0",
-            "remote.bind",
-            "127.0.0.1:0",
-            "remote.allow-any-admin",
-            true,
-            "wal.segment-bytes",
-            "1MB");
     try (var server =
-        BalsaServer.of(Visits.PROTOCOL, new Visits(), Visits::visits).start(settings)) {
+        BalsaServer.of(Visits.PROTOCOL, new Visits(), Visits::visits).start(settings(directory))) {
       address = server.remoteAddress();
       awaitSettled(server.group().node());
       long index =
@@ -61,6 +49,13 @@ class AdminSqlTest {
       assertThat(output(ENDLESS + "SELECT i FROM n")).contains("cut after 1000 rows");
       assertThat(output("SELECT * FROM nothing_here")).contains("QUERY_FAILED", "no such table");
 
+      String file = "\ufeff-- who?\r\nSELECT 6 * 7, 'é'\r\nFROM users; -- all\r\n";
+      assertThat(piped(file.getBytes(UTF_8))).containsIgnoringWhitespaces("42 é");
+      assertThat(piped("-- a\rSELECT 6 -- b\r* 7".getBytes(UTF_8), "-")).contains("42");
+      assertThat(piped(file.getBytes(UTF_16))).contains("save the file as UTF-8");
+      assertThat(piped(new byte[0])).contains("expected a STATEMENT");
+      assertThat(output("-- who?\nSELECT 6 * 7")).contains("42");
+
       Process tool = start(ENDLESS + "SELECT max(i) FROM n", "--timeout", "10m");
       try {
         await("the statement runs", AdminSqlTest::isRunning);
@@ -69,6 +64,56 @@ class AdminSqlTest {
       }
       await("the statement has stopped", () -> !isRunning());
     }
+  }
+
+  @Test
+  void refusalOfAHaltedGroupLeadsToTheRows(@TempDir Path directory) throws Exception {
+    Visits failing =
+        new Visits() {
+          @Override
+          long count(Visit visit) {
+            long count = super.count(visit);
+            if (visit.user().equals("poison")) {
+              throw new IllegalStateException("a bug after a write");
+            }
+            return count;
+          }
+        };
+    try (var server =
+        BalsaServer.of(Visits.PROTOCOL, failing, Visits::visits).start(settings(directory))) {
+      address = server.remoteAddress();
+      awaitSettled(server.group().node());
+      // One burst, so that the failing command shares its transaction with earlier ones.
+      for (int i = 0; i <= 200; i++) {
+        var visit = new Visits.Visit(i < 200 ? "user" + i : "poison", Duration.ofDays(1));
+        var unused = server.group().execute(visit);
+      }
+      await("the group halts", () -> server.group().node().haltedEntry().isPresent());
+
+      String refusal = output("SELECT name FROM users");
+      assertThat(refusal).contains("halted", "sqlite3 -readonly DATA_DIR/");
+      Path file = directory.resolve(refusal.replaceAll("(?s).*DATA_DIR/(\\S+).*", "$1"));
+      try (var reader = DriverManager.getConnection("jdbc:sqlite:" + file.toUri() + "?mode=ro");
+          var row = reader.createStatement().executeQuery("SELECT count(*) FROM users")) {
+        assertThat(row.getInt(1)).isEqualTo(200);
+      }
+    }
+  }
+
+  private static Map<String, Object> settings(Path directory) {
+    return Map.of(
+        "id",
+        1,
+        "data-dir",
+        directory,
+        "members",
+        "1=127.0.0.1:0",
+        "remote.bind",
+        "127.0.0.1:0",
+        "remote.allow-any-admin",
+        true,
+        "wal.segment-bytes",
+        "1MB");
   }
 
   private static boolean isRunning() {
@@ -87,7 +132,15 @@ class AdminSqlTest {
   }
 
   private String output(String... arguments) throws IOException {
-    try (var output = start(arguments).getInputStream()) {
+    return piped(new byte[0], arguments);
+  }
+
+  private String piped(byte[] input, String... arguments) throws IOException {
+    Process tool = start(arguments);
+    try (var in = tool.getOutputStream()) {
+      in.write(input);
+    }
+    try (var output = tool.getInputStream()) {
       return new String(output.readAllBytes(), UTF_8);
     }
   }

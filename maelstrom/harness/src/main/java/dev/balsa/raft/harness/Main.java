@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.harness;
 
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
+import dev.balsa.examples.kv.launcher.JarReleases;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
@@ -18,12 +16,8 @@ public final class Main {
   /** What is on the jar. */
   static final class Version implements CommandLine.IVersionProvider {
     @Override
-    public String[] getVersion() throws IOException {
-      try (InputStream in = Main.class.getResourceAsStream("/META-INF/balsa-release.txt")) {
-        String release =
-            in == null ? "(not packaged)" : new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        return new String[] {"maelstrom " + release};
-      }
+    public String[] getVersion() {
+      return new String[] {"maelstrom " + JarReleases.describe()};
     }
   }
 

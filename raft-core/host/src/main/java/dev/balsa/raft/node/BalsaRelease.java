@@ -3,14 +3,21 @@ package dev.balsa.raft.node;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.URL;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Identifies a build of Balsa, for example in a service's own metrics or {@code --version}. A part
- * that the build has not recorded is {@code unknown}. Immutable.
+ * that the build has not recorded is {@code unknown}. If Balsa's jars differ in a part, it has all
+ * their values, joined by {@code +}. Immutable.
  *
  * @param version the Maven version, which all previews share
  * @param preview the preview's number
@@ -24,15 +31,34 @@ public record BalsaRelease(String version, String preview, String commit) {
   private static final Pattern LINE = Pattern.compile("(\\S+) preview (\\S+) commit (\\S+)\\s*");
 
   /** The one that is running. */
-  public static final BalsaRelease CURRENT = parse(read());
+  public static final BalsaRelease CURRENT = read(BalsaRelease.class.getClassLoader());
 
   /** The file is absent if the classes were never packaged, or a user's build has dropped it. */
-  private static String read() {
-    try (InputStream in = BalsaRelease.class.getResourceAsStream("/META-INF/balsa-release.txt")) {
-      return in == null ? "" : new String(in.readAllBytes(), StandardCharsets.UTF_8);
+  static BalsaRelease read(@Nullable ClassLoader loader) {
+    List<BalsaRelease> jars = new ArrayList<>();
+    try {
+      ClassLoader source = loader == null ? ClassLoader.getSystemClassLoader() : loader;
+      for (URL file : Collections.list(source.getResources("META-INF/balsa-release.txt"))) {
+        try (InputStream in = file.openStream()) {
+          jars.add(parse(new String(in.readAllBytes(), StandardCharsets.UTF_8)));
+        }
+      }
     } catch (IOException e) {
-      return ""; // no reason to fail a start
+      return parse(""); // no reason to fail a start
     }
+    return new BalsaRelease(
+        join(jars, BalsaRelease::version),
+        join(jars, BalsaRelease::preview),
+        join(jars, BalsaRelease::commit));
+  }
+
+  private static String join(List<BalsaRelease> jars, Function<BalsaRelease, String> part) {
+    return jars.stream()
+        .map(part)
+        .distinct()
+        .sorted()
+        .reduce((a, b) -> a + "+" + b)
+        .orElse(UNKNOWN);
   }
 
   static BalsaRelease parse(String line) {

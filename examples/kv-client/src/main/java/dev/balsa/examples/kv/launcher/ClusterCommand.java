@@ -2,9 +2,6 @@
 package dev.balsa.examples.kv.launcher;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -152,20 +149,9 @@ public final class ClusterCommand {
     return number;
   }
 
-  /** Reads the jar's file itself, because this module does not depend on the core. */
-  private static String release() {
-    try (InputStream in = ClusterCommand.class.getResourceAsStream("/META-INF/balsa-release.txt")) {
-      return in == null
-          ? "(not packaged)"
-          : new String(in.readAllBytes(), StandardCharsets.UTF_8).strip();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
   private boolean run() throws InterruptedException {
     if (help || version) {
-      System.out.print(help ? HELP : "balsa-cluster " + release() + "\n");
+      System.out.print(help ? HELP : "balsa-cluster " + JarReleases.describe() + "\n");
       return true;
     }
     require(!dataDirectory.isEmpty(), "--data-dir needs a value");
