@@ -117,7 +117,7 @@ final class SqlCommand extends ReplicaCommands.OnGroup {
       String why = String.valueOf(e.getMessage());
       if (e.reason.equals(RefusedException.HALTED)) {
         why +=
-            ". To see the rows meanwhile, run this on a member's host, as its user: sqlite3 -readonly DATA_DIR/machines/group-%s/data/state.sqlite (see docs/4-operate/runbook.md#group-halted)"
+            ". To see the rows meanwhile, run this on a member's host, as its user: sqlite3 -readonly DATA_DIR/machines/group-%s/data/state.sqlite"
                 .formatted(id);
       }
       // A read has no unknown outcome.

@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.query.AdminSql;
 import dev.balsa.raft.service.TypedGroup;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -140,6 +143,21 @@ class AdminStatementTest {
     }
     assertThat(answer.join().isCut()).isTrue();
     assertThat(peak - before).isLessThan(200 << 20);
+  }
+
+  /** Sixteen more temporary tables make the runs short, so that 130 MB show what 2 GB would. */
+  @Test
+  void lowersTheLimitOnRowsAsASortGrows() {
+    String tables = " AND i NOT IN (SELECT -a FROM t)";
+    String filter =
+        IntStream.range(0, 16).mapToObj(i -> tables.replace("-a", "-a - " + i)).collect(joining());
+    String text =
+        count(100) + "SELECT zeroblob(3000000 + i) FROM n WHERE 1" + filter + " ORDER BY -i";
+    if (Files.exists(Path.of("/proc/thread-self/io"))) {
+      assertFails(text, "a sorted row is over this statement's limit");
+    } else {
+      assertThat(run(text).isCut()).isTrue();
+    }
   }
 
   @Test

@@ -11,6 +11,7 @@ import dev.balsa.server.BalsaServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.DriverManager;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -93,10 +94,18 @@ class AdminSqlTest {
       String refusal = output("SELECT name FROM users");
       assertThat(refusal).contains("halted", "sqlite3 -readonly DATA_DIR/");
       Path file = directory.resolve(refusal.replaceAll("(?s).*DATA_DIR/(\\S+).*", "$1"));
-      try (var reader = DriverManager.getConnection("jdbc:sqlite:" + file.toUri() + "?mode=ro");
-          var row = reader.createStatement().executeQuery("SELECT count(*) FROM users")) {
-        assertThat(row.getInt(1)).isEqualTo(200);
-      }
+      long last = server.group().node().haltedEntry().orElseThrow().index() - 1;
+      await("the replay ends", () -> read(file, "SELECT applied_index FROM balsa_state") == last);
+      assertThat(read(file, "SELECT count(*) FROM users")).isEqualTo(200);
+    }
+  }
+
+  private static long read(Path file, String query) {
+    try (var reader = DriverManager.getConnection("jdbc:sqlite:" + file.toUri() + "?mode=ro");
+        var row = reader.createStatement().executeQuery(query)) {
+      return row.getLong(1);
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
     }
   }
 
