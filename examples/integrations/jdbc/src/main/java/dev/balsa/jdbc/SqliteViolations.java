@@ -211,8 +211,8 @@ record SqliteViolations(Sql sql, Schema schema) {
             .toList());
   }
 
-  /** The first foreign key that a row violates now, if any. */
-  @Nullable Violation deferred() throws SQLException {
+  /** Once SQLite has counted a violation, names the first deferred key that a row violates. */
+  Violation deferred() throws SQLException {
     for (ForeignKey key : foreignKeys()) {
       if (definitions(key.table).stream().anyMatch(definition -> definition.containsAny("DEFERRED"))
           && !sql.strings(
@@ -223,7 +223,12 @@ record SqliteViolations(Sql sql, Schema schema) {
         return describe(List.of(key));
       }
     }
-    return null;
+    // SQLite miscounts for a row that refers to itself. The count, not the rows, fails the commit,
+    // and a later command of the batch could cancel it.
+    return Violation.of(
+        Violation.Kind.FOREIGN_KEY,
+        "foreign key",
+        "SQLite counts a deferred key as violated; if a row refers to itself, spell both values alike, and do not SET its key");
   }
 
   private Violation describe(List<ForeignKey> keys) {
