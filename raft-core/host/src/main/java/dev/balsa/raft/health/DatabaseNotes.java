@@ -18,6 +18,9 @@ public final class DatabaseNotes {
   /** Whether reads see its open transaction, and so need no commit. */
   public volatile boolean readsOpenTransaction;
 
+  /** Its SQL engine and version, such as "SQLite 3.53.4"; empty without one. */
+  public volatile String engine = "";
+
   /** Mistakes in the machine that the simulator should report: the advice for each one's name. */
   public final Map<String, String> warnings = new ConcurrentSkipListMap<>();
 

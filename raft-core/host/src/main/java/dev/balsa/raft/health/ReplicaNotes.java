@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param followerFaults by id, the members for which this leader lacks evidence of replication
  * @param isLoopIdle whether its event loop has begun no iteration for five election timeouts
  * @param isFetchStalled whether it waits for the bytes of a snapshot, and none arrive
+ * @param engine see {@link DatabaseNotes#engine}
  */
 @NullMarked
 public record ReplicaNotes(
@@ -36,9 +37,10 @@ public record ReplicaNotes(
     Supplier<DiskUse> disk,
     Map<Long, FollowerFault> followerFaults,
     boolean isLoopIdle,
-    boolean isFetchStalled) {
+    boolean isFetchStalled,
+    String engine) {
 
-  /** The form of earlier releases, without the last three components. */
+  /** The form of earlier releases, without the last four components. */
   public ReplicaNotes(
       boolean hasGivenUpRestore,
       long timeLeadSeconds,
@@ -61,7 +63,8 @@ public record ReplicaNotes(
         disk,
         Map.of(),
         false,
-        false);
+        false,
+        "");
   }
 
   /** The form of earlier releases, without warnings or a replacement. */

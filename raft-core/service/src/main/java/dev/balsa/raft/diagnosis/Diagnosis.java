@@ -74,15 +74,16 @@ public record Diagnosis(List<Problem> problems) {
    * One line for each host whose queries keep throwing, for each expiring certificate of a client,
    * for each disk that is low on space, for a reader that makes a WAL grow, for each leader that
    * has given up a restore, for replicated time that is ahead of the clocks, for each {@linkplain
-   * #criticalZones critical zone}, for a version that can be raised, and for each group whose last
-   * state check found a difference that may be harmless. These are not problems, and the service
-   * counts as healthy.
+   * #criticalZones critical zone}, for a version that can be raised, for a SQL engine whose version
+   * differs between hosts, and for each group whose last state check found a difference that may be
+   * harmless. These are not problems, and the service counts as healthy.
    *
    * @param reports as for {@link #of}
    */
   public static List<String> notices(Collection<HostReport> reports) {
     List<String> notices = new ArrayList<>(reports.stream().flatMap(CallNotices::of).toList());
     ReleaseReport.notices(reports).forEach(notices::add);
+    ReleaseReport.engineNotices(reports).forEach(notices::add);
     notices.addAll(ReplicaNotices.of(reports));
     notices.addAll(new ZoneRules(reports).notices());
     reports.stream()

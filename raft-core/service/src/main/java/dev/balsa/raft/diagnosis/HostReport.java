@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.diagnosis;
 
+import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Codec;
@@ -17,7 +18,9 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.LongPredicate;
 import java.util.zip.DeflaterOutputStream;
 import java.util.zip.InflaterInputStream;
@@ -73,6 +76,9 @@ public final class HostReport {
   /** One element; none from older releases. */
   final List<ReleaseReport> releases;
 
+  /** The SQL engines of its groups, such as "SQLite 3.53.4"; empty from older releases. */
+  final Set<String> engines = new TreeSet<>();
+
   /** A report as older releases make it. */
   HostReport(
       long host,
@@ -94,7 +100,7 @@ public final class HostReport {
       List<CheckReport> checks) {
     this(
         host, replicas, shards, connected, catalog, details, copies, checks, List.of(), List.of(),
-        List.of());
+        List.of(), List.of());
   }
 
   private HostReport(
@@ -108,7 +114,10 @@ public final class HostReport {
       List<CheckReport> checks,
       List<ZoneReport> zones,
       List<CopyReport> unfinished,
-      List<ReleaseReport> releases) {
+      List<ReleaseReport> releases,
+      List<RaftNode<?>> nodes) {
+    nodes.forEach(node -> engines.add(HealthAccess.notesOf(node).engine()));
+    engines.remove("");
     this.releases = releases;
     unfinished.forEach(each -> this.unfinished.put(each.group(), each));
     this.zones = zones;
@@ -145,7 +154,8 @@ public final class HostReport {
         CheckReport.of(node).toList(),
         ZoneReport.of(node),
         List.of(),
-        List.of(ReleaseReport.of(List.of(node))));
+        List.of(ReleaseReport.of(List.of(node))),
+        List.of(node));
   }
 
   /** The report of a host without {@link Shards}. */
@@ -177,7 +187,8 @@ public final class HostReport {
             .distinct()
             .toList(),
         List.of(),
-        releaseOf(host));
+        List.of(ReleaseReport.of(nodesOf(host))),
+        nodesOf(host));
   }
 
   /** The report of a host with shards, with its copy of the catalog. */
@@ -221,13 +232,14 @@ public final class HostReport {
         unfinished.entrySet().stream()
             .map(copy -> new CopyReport(copy.getKey(), copy.getValue().toMillis()))
             .toList(),
-        releaseOf(view.host()));
+        List.of(ReleaseReport.of(nodesOf(view.host()))),
+        nodesOf(view.host()));
   }
 
-  private static List<ReleaseReport> releaseOf(RaftHost host) {
+  private static List<RaftNode<?>> nodesOf(RaftHost host) {
     List<RaftNode<?>> nodes = new ArrayList<>();
     host.runningGroups().forEach(id -> host.find(id).ifPresent(nodes::add));
-    return List.of(ReleaseReport.of(nodes));
+    return nodes;
   }
 
   private static List<ReplicaDetails> detailsOf(RaftHost host) {
@@ -303,6 +315,7 @@ public final class HostReport {
               .map(BuildReport::of)
               .filter(each -> !each.findings().isEmpty())
               .toList());
+      write(out, Codec.STRING, List.copyOf(engines));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -335,10 +348,14 @@ public final class HostReport {
               in.available() > 0 ? read(in, CHECK) : List.of(),
               in.available() > 0 ? read(in, ZONE) : List.of(),
               in.available() > 0 ? read(in, UNFINISHED) : List.of(),
-              in.available() > 0 ? read(in, RELEASE) : List.of());
+              in.available() > 0 ? read(in, RELEASE) : List.of(),
+              List.of());
       Map<Long, Map<String, String>> builds = new TreeMap<>();
       if (in.available() > 0) {
         read(in, BUILD).forEach(each -> builds.put(each.group(), each.findings()));
+      }
+      if (in.available() > 0) {
+        report.engines.addAll(read(in, Codec.STRING));
       }
       report.replicas.replaceAll(
           each -> BuildReport.replaceIn(each, builds.getOrDefault(each.group(), Map.of())));

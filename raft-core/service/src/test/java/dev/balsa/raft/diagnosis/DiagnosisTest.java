@@ -420,6 +420,7 @@ class DiagnosisTest {
         out.writeInt(0);
         out.writeInt(0);
         out.writeInt(0);
+        out.writeInt(0);
         out.writeUTF("a later section");
       }
     }
