@@ -3,18 +3,22 @@ package dev.balsa.jdbc;
 
 import dev.balsa.raft.health.DatabaseNotes;
 import dev.balsa.raft.spi.MachineContext;
+import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warns of date fields that follow the JVM's locale, and that strict mode lets pass. It cannot
- * refuse them, because a stored command must apply as it did before. Not thread-safe.
+ * Warns of date fields that follow the JVM's locale, and of schema constants that follow its time
+ * zone. It cannot refuse them, because a stored command must apply as it did before. Not
+ * thread-safe.
  */
 @NullMarked
 final class H2LocaleCheck {
@@ -22,6 +26,9 @@ final class H2LocaleCheck {
   private static final int MAX_CACHED = 256;
   private static final String ADVICE =
       "H2 takes the first day of the week from the JVM's locale, so members can store different rows. Use ISO_DAY_OF_WEEK, ISO_WEEK or ISO_WEEK_YEAR, or compute the value in Java. While the log or the schema has the old SQL, start all members with the same -Duser.language and -Duser.country.";
+  private static final Pattern TIME = Pattern.compile("['$][^'$]*\\d(-\\d+-|:)\\d|'\\d{8}");
+  private static final String ZONE_ADVICE =
+      "H2 reads a time constant of a schema step in the JVM's time zone, so members can store different rows. Start all members, and tests, with -Duser.timezone=UTC. In a schema that is not deployed yet, you can instead give the constant the type of its column, with an offset if that has a time zone.";
 
   private final long group;
   private final DatabaseNotes notes;
@@ -33,6 +40,37 @@ final class H2LocaleCheck {
     this.group = context.group();
     this.notes = DatabaseNotes.of(context);
     schema.statements().forEach(this::check);
+    if (!H2Dump.isJvmInUtc() && dependsOnZone(schema)) {
+      warnOnce("the schema depends on the time zone", ZONE_ADVICE);
+    }
+  }
+
+  /** Compares this JVM's zone with UTC. Of two members that differ, at least one finds that. */
+  private static boolean dependsOnZone(Schema schema) {
+    if (schema.steps().stream().noneMatch(step -> TIME.matcher(step).find())) {
+      return false;
+    }
+    try {
+      List<String> inUtc = dumpIn("'UTC'", schema);
+      // Steps that differ from run to run prove nothing about the zone.
+      return !inUtc.equals(dumpIn("LOCAL", schema)) && inUtc.equals(dumpIn("'UTC'", schema));
+    } catch (SQLException e) {
+      return false; // a warning must not keep a member from starting
+    }
+  }
+
+  private static List<String> dumpIn(String zone, Schema schema) throws SQLException {
+    try (Sql scratch = H2Dump.newDatabase()) {
+      scratch.execute("SET TIME ZONE " + zone);
+      schema.runFrom(0, scratch);
+      return scratch.strings("SCRIPT NOPASSWORDS NOSETTINGS");
+    }
+  }
+
+  private void warnOnce(String name, String advice) {
+    if (notes.warnings.putIfAbsent(name, advice) == null) {
+      LOG.warn("group {}: {}. {}", group, name, advice);
+    }
   }
 
   private void check(SqlText statement) {
@@ -45,8 +83,8 @@ final class H2LocaleCheck {
     String name = "the SQL uses " + field;
     if (!view.isEmpty()) {
       fieldsByView.put(view, field); // harmless while only queries read it
-    } else if (notes.warnings.putIfAbsent(name, ADVICE) == null) {
-      LOG.warn("group {}: {}. {}", group, name, ADVICE);
+    } else {
+      warnOnce(name, ADVICE);
     }
   }
 

@@ -2,8 +2,10 @@
 package dev.balsa.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.simulator.Simulation;
 import dev.balsa.raft.simulator.kit.TestMachine;
@@ -167,6 +169,66 @@ class H2EnvironmentTest {
       assertThat(test.apply("INSERT INTO t (n) VALUES (EXTRACT(ISODOW FROM DATE '2030-01-01'))"))
           .isEqualTo(1L);
     }
+  }
+
+  private static final String ZONED = "CREATE TABLE z (seen TIMESTAMP WITH TIME ZONE";
+  private static final String CHECK = ZONED + " CHECK (seen >= DATE '2024-01-01'))";
+  private static final String ZONE_WARNING = "the schema depends on the time zone";
+  private static final String WRITE = "INSERT INTO t (n) VALUES (1)";
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        CHECK,
+        ZONED + " CHECK (seen >= '2024-01-01 00:00:00'))",
+        ZONED + " DEFAULT TIMESTAMP WITH TIME ZONE '2024-01-01 00:00:00')",
+        ZONED + "); INSERT INTO z VALUES ('2024-01-01 00:00:00')",
+        ZONED + "); CREATE VIEW late AS SELECT * FROM z WHERE seen > DATE '2024-01-01'",
+        "CREATE TABLE z (seen TIMESTAMP); INSERT INTO z VALUES ('2024-01-01 00:00:00Z')"
+      })
+  void aTimeConstantThatFollowsTheZoneGetsAWarningWithTheRemedy(String step) {
+    try (CapturedLog log = new CapturedLog()) {
+      assertThatThrownBy(() -> run(step, WRITE))
+          .hasMessageContainingAll(ZONE_WARNING, "-Duser.timezone=UTC");
+      assertThat(log.lines(ZONE_WARNING, "-Duser.timezone=UTC")).isNotEmpty();
+    }
+    useZone(TimeZone.getTimeZone("UTC"));
+    assertThatCode(() -> run(step, WRITE)).doesNotThrowAnyException();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        ZONED + ")",
+        ZONED + " CHECK (seen BETWEEN DATE '2024-01-01' AND DATE '2025-01-01'))",
+        ZONED + " CHECK (seen >= TIMESTAMP WITH TIME ZONE '2024-01-01 00:00:00Z'))",
+        ZONED + " DEFAULT '2024-01-01 00:00:00')",
+        ZONED + ", born DATE CHECK (born > DATE '1900-01-01'))",
+        ZONED + "); INSERT INTO z VALUES ('2024-01-01 00:00:00+02:00')"
+      })
+  void otherTimeConstantsAreAcceptedAndActAsInUtc(String step) throws IOException {
+    assertThatCode(() -> run(step, WRITE)).doesNotThrowAnyException();
+    assertThat(outcomesIn("Europe/Berlin", step)).isEqualTo(outcomesIn("UTC", step));
+  }
+
+  private List<String> outcomesIn(String zone, String step) throws IOException {
+    useZone(TimeZone.getTimeZone(zone));
+    Path data = directory.resolve(zone);
+    Replica replica = keep(new Replica(SqlDatabase.h2(), new Replica.Log(), data, true, step));
+    replica.start().batch(replica.settings(true));
+    return List.of(
+        replica.write("INSERT INTO z (seen) VALUES ('2023-12-31 23:30:00Z')"),
+        replica.write("INSERT INTO z (seen) VALUES (DEFAULT)"),
+        replica.select("SELECT CAST(seen AS VARCHAR) FROM z ORDER BY seen"));
+  }
+
+  @Test
+  void theSimulatorWarnsOfATimeConstant() {
+    var simulation =
+        Simulation.of(() -> new Days(CHECK), Codec.STRING, random -> WRITE)
+            .failOnWarnings()
+            .seeds(1);
+    assertThatThrownBy(simulation::check).hasMessageContaining(ZONE_WARNING);
   }
 
   @Test
