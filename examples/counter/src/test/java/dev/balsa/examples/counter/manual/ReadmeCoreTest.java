@@ -8,6 +8,7 @@ import dev.balsa.raft.RawNode;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryType;
+import dev.balsa.raft.model.FetchRequest;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
@@ -40,27 +41,58 @@ class ReadmeCoreTest {
         }
         raft.onApplied(entry.index());
       }
+      for (FetchRequest fetch : ready.fetches()) { // older entries, as after a restart
+        raft.onFetched(fetch, log.read(fetch.range(), fetch.maxBytes()));
+      }
     }
   }
 
+  private final Membership members =
+      Membership.bootstrap(List.of(Member.of(1, "a"), Member.of(2, "b")));
+  private final MemoryLog firstLog = new MemoryLog(members);
+  private final MemoryLog secondLog = new MemoryLog(members);
+  private RawNode first = start(1, firstLog);
+  private final RawNode second = start(2, secondLog);
+
   @Test
   void twoMembersElectALeaderAndApplyItsEntries() {
-    Membership members = Membership.bootstrap(List.of(Member.of(1, "a"), Member.of(2, "b")));
-    MemoryLog firstLog = new MemoryLog(members);
-    MemoryLog secondLog = new MemoryLog(members);
-    RawNode first = start(1, firstLog);
-    RawNode second = start(2, secondLog);
+    run();
+
+    assertThat(first.status().leader()).isPositive().isEqualTo(second.status().leader());
+    assertThat(first.status().appliedIndex())
+        .isPositive()
+        .isEqualTo(second.status().appliedIndex());
+  }
+
+  @Test
+  void aRestartedMemberAppliesItsOldCommandsAndThenNewOnes() {
+    run();
+    long old = commit();
+
+    first = start(1, firstLog);
+    assertThat(first.status().appliedIndex()).isZero();
+    run();
+    assertThat(first.status().appliedIndex()).isGreaterThanOrEqualTo(old);
+
+    long next = commit();
+    assertThat(first.status().appliedIndex()).isEqualTo(next);
+  }
+
+  /** Returns the index of a new command. */
+  private long commit() {
+    RawNode leader = first.status().leader() == 1 ? first : second;
+    long index = leader.propose(List.of(new byte[] {1})).first().index();
+    run();
+    return index;
+  }
+
+  private void run() {
     Queue<Message> toFirst = new ArrayDeque<>();
     for (int tick = 0; tick < 100; tick++) {
       Queue<Message> toSecond = new ArrayDeque<>();
       iterate(first, firstLog, /* isTickDue= */ true, toFirst, toSecond);
       iterate(second, secondLog, /* isTickDue= */ true, toSecond, toFirst);
     }
-
-    assertThat(first.status().leader()).isPositive().isEqualTo(second.status().leader());
-    assertThat(first.status().appliedIndex())
-        .isPositive()
-        .isEqualTo(second.status().appliedIndex());
   }
 
   private static RawNode start(long id, MemoryLog log) {
