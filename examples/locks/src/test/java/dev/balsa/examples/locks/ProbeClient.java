@@ -5,7 +5,9 @@ import dev.balsa.remote.RemoteClient;
 import java.nio.file.Path;
 import java.util.UUID;
 
-/** Takes an address and locks. Asks for each lock, and prints whether it was free, and the token. */
+/**
+ * Takes an address and locks. Asks for each lock, and prints whether it was free, and the token.
+ */
 class ProbeClient {
   public static void main(String[] args) throws Exception {
     var builder = RemoteClient.builder(args[0]);
