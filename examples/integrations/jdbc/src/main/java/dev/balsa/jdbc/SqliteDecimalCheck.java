@@ -60,7 +60,9 @@ final class SqliteDecimalCheck {
   /** Spares ordinary amounts the query: up to 13 digits, from 0.001 to below a billion. */
   static boolean alwaysSurvives(BigDecimal exact) {
     int wholeDigits = exact.precision() - exact.scale();
-    return exact.precision() <= 13 && wholeDigits >= -2 && wholeDigits <= 9;
+    int digits =
+        exact.precision() <= 13 ? exact.precision() : exact.stripTrailingZeros().precision();
+    return digits <= 13 && wholeDigits >= -2 && wholeDigits <= 9;
   }
 
   private boolean changes(Sql model, String write, int parameter, double real, BigDecimal exact) {
