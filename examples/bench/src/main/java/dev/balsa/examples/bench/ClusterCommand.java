@@ -9,8 +9,10 @@ import dev.balsa.examples.bench.cluster.Workload;
 import dev.balsa.examples.bench.measure.Measurement;
 import dev.balsa.examples.kv.tls.CallFlags;
 import java.io.PrintWriter;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -84,6 +86,17 @@ final class ClusterCommand implements Callable<Integer> {
   @Mixin private Rounds rounds;
 
   @Option(
+      names = "--jit-warm-up",
+      defaultValue = "0",
+      paramLabel = "SECONDS",
+      description =
+          "Each cluster's unmeasured first load of each operation. Default: ${DEFAULT-VALUE}.")
+  private int jitWarmUpSeconds;
+
+  @Option(names = "--progress", description = "Also print each round's figures, on stderr.")
+  private boolean hasProgress;
+
+  @Option(
       names = "--keys",
       defaultValue = "1000000",
       description =
@@ -154,6 +167,7 @@ final class ClusterCommand implements Callable<Integer> {
     long errors = 0;
     report.begin();
     for (Operation operation : operations) {
+      warmUp(operation, generators);
       for (int clients : clientCounts) {
         List<Measurement> medians = alternate(operation, clients, generators);
         report.result(operation, clients, medians);
@@ -167,6 +181,34 @@ final class ClusterCommand implements Callable<Integer> {
     }
     err.flush();
     return errors == 0 ? 0 : 1;
+  }
+
+  /** Each number of clients takes other branches, so each gets a share of the time. */
+  private void warmUp(Operation operation, List<LoadGenerator> generators)
+      throws InterruptedException {
+    if (jitWarmUpSeconds == 0) {
+      return;
+    }
+    Duration share = Duration.ofSeconds(jitWarmUpSeconds).dividedBy(clientCounts.size());
+    for (LoadGenerator generator : generators) {
+      for (int clients : clientCounts) {
+        var unused = generator.run(new Load(operation, clients, perSecond), Duration.ZERO, share);
+      }
+    }
+  }
+
+  private void printRound(int round, int target, int clients, Measurement run) {
+    PrintWriter err = spec.commandLine().getErr();
+    err.printf(
+        Locale.ROOT,
+        "round %d, %c, %d clients: %.0f ops/s, p50 %.0f us, p99 %.0f us%n",
+        round + 1,
+        'A' + target,
+        clients,
+        run.operationsPerSecond(),
+        run.p50Micros(),
+        run.p99Micros());
+    err.flush();
   }
 
   /** The medians of the targets' rounds; which target begins changes from round to round. */
@@ -183,6 +225,9 @@ final class ClusterCommand implements Callable<Integer> {
                 .get(turn)
                 .run(new Load(operation, clients, perSecond), rounds.warmUp(), rounds.measured());
         runs.get(turn).add(run);
+        if (hasProgress) {
+          printRound(round, turn, clients, run);
+        }
       }
     }
     return runs.stream().map(Measurement::median).toList();
@@ -190,6 +235,7 @@ final class ClusterCommand implements Callable<Integer> {
 
   private void check() {
     rounds.check();
+    OptionRanges.require(spec, "--jit-warm-up", jitWarmUpSeconds, 0, 3600);
     require(perSecond >= 0 && perSecond <= 1_000_000, "--rate must be 0 to 1000000 a second");
     require(
         keys > 0 && keys <= Workload.MAX_KEYS,

@@ -2,6 +2,7 @@
 package dev.balsa.examples.bench;
 
 import dev.balsa.examples.bench.measure.Figures;
+import dev.balsa.examples.bench.measure.Spread;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -79,12 +80,13 @@ final class SizeReport {
       PrintWriter out, String bench, List<Integer> sizes, Figures figures) {
     out.printf("%-52s", bench);
     sizes.forEach(size -> out.printf("%11s", size));
-    out.printf("%12s%n", "last/first");
+    out.printf("%12s  %s%n", "last/first", "range at the last size");
     for (String name : figures.names()) {
       out.printf("%-52s", name);
       sizes.forEach(size -> out.printf("%11s", cell(figures.median(name, size))));
-      double last = figures.median(name, sizes.get(sizes.size() - 1));
-      out.printf("%12s%n", Ratios.text(last / figures.median(name, sizes.get(0))));
+      Spread last = figures.spread(name, sizes.get(sizes.size() - 1));
+      out.printf("%12s", Ratios.text(last.median() / figures.median(name, sizes.get(0))));
+      out.printf("  %s to %s%n", cell(last.least()), cell(last.most()));
     }
   }
 

@@ -88,6 +88,26 @@ class ClusterBenchTest {
 
   @Test
   @Tag("extended")
+  void progressListsTheMeasuredRoundsButNotTheWarmUp() {
+    long startNanos = System.nanoTime();
+    int exit =
+        run(
+            "--ops=put",
+            "--clients=2",
+            "--jit-warm-up=1",
+            "--rounds=2",
+            "--seconds=0.1",
+            "--warm-up=0",
+            "--progress");
+
+    assertThat(exit).as(err.toString()).isZero();
+    assertThat(System.nanoTime() - startNanos).isGreaterThan(1_000_000_000L);
+    assertThat(err.toString().lines().map(line -> line.split(":", 2)[0]))
+        .containsExactly("round 1, A, 2 clients", "round 2, A, 2 clients");
+  }
+
+  @Test
+  @Tag("extended")
   void everyOperationYieldsFigures() {
     int exit =
         run(

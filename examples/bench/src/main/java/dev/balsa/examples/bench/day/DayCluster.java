@@ -104,7 +104,9 @@ final class DayCluster implements AutoCloseable {
       arguments.add(address(each.client()));
     }
     arguments.add(conditions.tick().toString());
-    MemberJvm member = new MemberJvm(DayMember.class, id, directory, List.of("-Xmx1g"), arguments);
+    MemberJvm member =
+        new MemberJvm(
+            DayMember.class, id, directory, List.of(MemberJvm.heapOption(1024)), arguments);
     members.put(id, member);
     pids.put(name(id), member.process().pid());
   }

@@ -11,11 +11,11 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * A row for each event: the medians of its runs, the longest wait in any of them, and all failed
- * calls. From ten runs on, also the wait in each run.
+ * calls. From five runs on, also the wait in each run.
  */
 @NullMarked
 record DayTable(Timeline timeline, List<Window> windows) {
-  private static final int MIN_RUNS_FOR_TAIL = 10;
+  private static final int MIN_RUNS_FOR_TAIL = 5;
 
   void print(PrintWriter out) {
     out.printf("%-37s%10s", "longest wait in ms, median of runs", "no leader");

@@ -96,7 +96,7 @@ final class OrderCluster implements Closeable {
             classPath,
             member + 1,
             directory,
-            List.of("-Xmx256m", "-D" + Orders.WRITE_BUFFER + "=" + hasWriteBuffer),
+            List.of(MemberJvm.heapOption(256), "-D" + Orders.WRITE_BUFFER + "=" + hasWriteBuffer),
             settings);
   }
 

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalDouble;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -102,8 +103,9 @@ final class Postgres implements Closeable {
             .start());
   }
 
-  /** Orders per second. */
+  /** Orders per second, once the clients' new server processes have started and filled caches. */
   double saturate(int clients, Duration time) throws IOException {
+    int unmeasuredSeconds = 1 + clients / 128;
     String output =
         run(
             "pgbench",
@@ -112,7 +114,19 @@ final class Postgres implements Closeable {
             "--file=order.sql",
             "--define=customers=" + Orders.CUSTOMERS,
             "--client=" + clients,
-            "--time=" + time.toSeconds());
+            "--progress=1",
+            "--time=" + (unmeasuredSeconds + time.toSeconds()));
+    OptionalDouble steady =
+        Pattern.compile("progress: ([\\d.]+) s, ([\\d.]+) tps")
+            .matcher(output)
+            .results()
+            .filter(second -> Math.round(Double.parseDouble(second.group(1))) > unmeasuredSeconds)
+            .mapToDouble(second -> Double.parseDouble(second.group(2)))
+            .average();
+    if (steady.isPresent()) {
+      return steady.getAsDouble();
+    }
+    // pgbench may end before it reports its last second.
     Matcher rate = Pattern.compile("tps = ([\\d.]+)").matcher(output);
     if (!rate.find()) {
       throw new BenchException("pgbench has printed no rate: " + output);

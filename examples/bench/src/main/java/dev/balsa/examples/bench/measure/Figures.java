@@ -28,7 +28,11 @@ public final class Figures {
 
   /** The median of a figure's samples; NaN if there are none. */
   public double median(String name, int size) {
-    List<Double> found = samples.getOrDefault(name, Map.of()).get(size);
-    return found == null ? Double.NaN : Spread.of(found).median();
+    return spread(name, size).median();
+  }
+
+  /** The median and range of a figure's samples; all NaN if there are none. */
+  public Spread spread(String name, int size) {
+    return Spread.of(samples.getOrDefault(name, Map.of()).getOrDefault(size, List.of(Double.NaN)));
   }
 }

@@ -59,6 +59,13 @@ public final class MemberJvm implements AutoCloseable {
     questions = new PrintStream(process.getOutputStream(), true, StandardCharsets.US_ASCII);
   }
 
+  /** The user's last {@code -Xmx} option, or else one for this many MiB. */
+  public static String heapOption(int defaultMebibytes) {
+    return ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+        .filter(option -> option.startsWith("-Xmx"))
+        .reduce("-Xmx" + defaultMebibytes + "m", (earlier, later) -> later);
+  }
+
   /** The directory of a member. */
   public static Path directory(Path parent, int id) {
     return parent.resolve("m" + id);
