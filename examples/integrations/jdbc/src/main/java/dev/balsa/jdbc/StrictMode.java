@@ -32,6 +32,9 @@ interface StrictMode extends AutoCloseable {
   /** Checks the constraints that the database would check only at the end of the batch. */
   default void checkDeferred() throws SQLException {}
 
+  /** Keeps a count of violations that no row bears out from halting the group after a timer. */
+  default void clearMiscount() throws SQLException {}
+
   @Override
   default void close() {}
 }

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
@@ -76,15 +77,39 @@ class DeferredKeyTest {
   }
 
   @Test
-  void aTimerThatLeavesACountHaltsWhateverFollowsInItsBatch() throws IOException {
-    byte[] time = Replica.Log.time(StrictContract.NOON);
-    for (byte[][] batch :
-        new byte[][][] {{time}, {time, log.write("INSERT INTO t VALUES ('c', 'absent')")}}) {
+  void aTimerThatIsMiscountedTakesEffectInAnyBatches() throws IOException {
+    for (int size = 1; size <= 6; size++) {
       Replica replica = open(TREE);
       replica.write(ROOT);
-      replica.onTime = db -> db.update(MISCOUNTED);
+      replica.onTime =
+          db -> db.update(MISCOUNTED) + db.update("UPDATE t SET up = NULL WHERE id = 'd'");
+      byte[][] entries = {
+        Replica.Log.time(StrictContract.NOON),
+        log.write("INSERT INTO t VALUES ('c', 'absent')"),
+        log.write("INSERT INTO t VALUES ('d', 'b')"),
+        Replica.Log.time(StrictContract.NOON + 60_000),
+        log.write(MISCOUNTED),
+        log.write("INSERT INTO t VALUES ('e', 'd')")
+      };
+      List<String> results = new ArrayList<>();
+      for (int from = 0; from < entries.length; from += size) {
+        results.addAll(replica.batch(Arrays.copyOfRange(entries, from, Math.min(6, from + size))));
+      }
+      assertThat(results.toString()).containsSubsequence("foreign key t.up to t", COUNTED);
+      assertThat(replica.rows(ROWS)).containsExactly("'a''a'", "'b''a'", "'d'NULL", "'e''d'");
+    }
+  }
+
+  @Test
+  void aTimerThatLeavesAnOrphanHaltsWhateverFollowsInItsBatch() throws IOException {
+    byte[] time = Replica.Log.time(StrictContract.NOON);
+    for (byte[][] batch :
+        new byte[][][] {{time}, {time, log.write("INSERT INTO t VALUES ('absent', NULL)")}}) {
+      Replica replica = open(TREE);
+      replica.write(ROOT);
+      replica.onTime = db -> db.update("INSERT INTO t VALUES ('c', 'absent')");
       assertThatThrownBy(() -> replica.batch(batch))
-          .hasStackTraceContaining(batch.length == 1 ? "FOREIGN KEY" : COUNTED);
+          .hasStackTraceContaining(batch.length == 1 ? "FOREIGN KEY" : "foreign key t.up to t");
       assertThat(replica.reopenAfterFailure()).isEqualTo(replica.index);
       assertThat(replica.rows(ROWS)).containsExactly("'a''a'", "'b''a'");
     }
