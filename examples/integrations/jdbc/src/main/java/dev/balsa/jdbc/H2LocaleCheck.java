@@ -3,6 +3,7 @@ package dev.balsa.jdbc;
 
 import dev.balsa.raft.health.DatabaseNotes;
 import dev.balsa.raft.spi.MachineContext;
+import java.lang.management.ManagementFactory;
 import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -28,7 +30,7 @@ final class H2LocaleCheck {
       "H2 takes the first day of the week from the JVM's locale, so members can store different rows. Use ISO_DAY_OF_WEEK, ISO_WEEK or ISO_WEEK_YEAR, or compute the value in Java. While the log or the schema has the old SQL, start all members with the same -Duser.language and -Duser.country.";
   private static final Pattern TIME = Pattern.compile("['$][^'$]*\\d(-\\d+-|:)\\d|'\\d{8}");
   private static final String ZONE_ADVICE =
-      "H2 reads a time constant of a schema step in the JVM's time zone, so members can store different rows. Start all members, and tests, with -Duser.timezone=UTC. In a schema that is not deployed yet, you can instead give the constant the type of its column, with an offset if that has a time zone.";
+      "H2 reads a time constant of a schema step in the JVM's time zone, so members can store different rows. Start all members, and tests, with -Duser.timezone=UTC (for tests, in the argLine of Surefire). In a schema that is not deployed yet, you can instead give the constant the type of its column, with an offset if that has a time zone.";
 
   private final long group;
   private final DatabaseNotes notes;
@@ -40,30 +42,37 @@ final class H2LocaleCheck {
     this.group = context.group();
     this.notes = DatabaseNotes.of(context);
     schema.statements().forEach(this::check);
-    if (!H2Dump.isJvmInUtc() && dependsOnZone(schema)) {
+    if (dependsOnZone(schema)) {
       warnOnce("the schema depends on the time zone", ZONE_ADVICE);
     }
   }
 
-  /** Compares this JVM's zone with UTC. Of two members that differ, at least one finds that. */
+  /** Also tries the outermost zones, because tests often run in UTC while members do not. */
   private static boolean dependsOnZone(Schema schema) {
-    if (schema.steps().stream().noneMatch(step -> TIME.matcher(step).find())) {
+    if (schema.steps().stream().noneMatch(step -> TIME.matcher(step).find()) || isStartedInUtc()) {
       return false;
     }
-    try {
-      List<String> inUtc = dumpIn("'UTC'", schema);
-      // Steps that differ from run to run prove nothing about the zone.
-      return !inUtc.equals(dumpIn("LOCAL", schema)) && inUtc.equals(dumpIn("'UTC'", schema));
-    } catch (SQLException e) {
-      return false; // a warning must not keep a member from starting
-    }
+    List<String> inUtc = dumpIn("'UTC'", schema);
+    // Steps that differ from run to run prove nothing about the zone.
+    return Stream.of("'+14:00'", "'-12:00'").anyMatch(zone -> !inUtc.equals(dumpIn(zone, schema)))
+        && inUtc.equals(dumpIn("'UTC'", schema));
   }
 
-  private static List<String> dumpIn(String zone, Schema schema) throws SQLException {
+  /** The system property proves nothing, because the JVM sets it too. */
+  private static boolean isStartedInUtc() {
+    return H2Dump.isJvmInUtc()
+        && (ModuleLayer.boot().findModule("java.management").isEmpty()
+            || ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+                .anyMatch(argument -> argument.startsWith("-Duser.timezone=")));
+  }
+
+  private static List<String> dumpIn(String zone, Schema schema) {
     try (Sql scratch = H2Dump.newDatabase()) {
       scratch.execute("SET TIME ZONE " + zone);
       schema.runFrom(0, scratch);
       return scratch.strings("SCRIPT NOPASSWORDS NOSETTINGS");
+    } catch (SQLException e) {
+      return List.of(); // a warning must not keep a member from starting
     }
   }
 

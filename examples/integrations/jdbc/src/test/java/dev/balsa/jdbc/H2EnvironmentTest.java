@@ -10,6 +10,7 @@ import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.simulator.Simulation;
 import dev.balsa.raft.simulator.kit.TestMachine;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -193,7 +194,25 @@ class H2EnvironmentTest {
       assertThat(log.lines(ZONE_WARNING, "-Duser.timezone=UTC")).isNotEmpty();
     }
     useZone(TimeZone.getTimeZone("UTC"));
-    assertThatCode(() -> run(step, WRITE)).doesNotThrowAnyException();
+    assertThatThrownBy(() -> run(step, WRITE)).hasMessageContaining(ZONE_WARNING);
+  }
+
+  /** Runs in the JVM of {@link #theRemedyEndsTheWarning}. */
+  public static void main(String[] arguments) {
+    run(CHECK, WRITE);
+  }
+
+  @Test
+  void theRemedyEndsTheWarning() throws Exception {
+    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    String classPath = System.getProperty("java.class.path");
+    Process jvm =
+        new ProcessBuilder(java, "-Duser.timezone=UTC", "-cp", classPath, getClass().getName())
+            .redirectErrorStream(true)
+            .start();
+    String output = new String(jvm.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(jvm.waitFor()).as(output).isZero();
+    assertThat(output).doesNotContain(ZONE_WARNING);
   }
 
   @ParameterizedTest
@@ -224,6 +243,7 @@ class H2EnvironmentTest {
 
   @Test
   void theSimulatorWarnsOfATimeConstant() {
+    useZone(TimeZone.getTimeZone("UTC"));
     var simulation =
         Simulation.of(() -> new Days(CHECK), Codec.STRING, random -> WRITE)
             .failOnWarnings()
