@@ -29,8 +29,10 @@ svg=$(awk -F '|' '
     rows++
     label[rows] = $2
     for (series = 1; series <= 3; series++) {
-      cells[rows, series] = $(series + 2)
-      if (number($(series + 2)) > highest) highest = number($(series + 2))
+      median = $(series + 2)
+      sub(/ *[(].*/, "", median) # without the range
+      cells[rows, series] = median
+      if (number(median) > highest) highest = number(median)
     }
   }
   END {
