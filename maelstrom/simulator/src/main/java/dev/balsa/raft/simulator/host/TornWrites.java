@@ -19,6 +19,7 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -55,22 +56,28 @@ public record TornWrites(Cluster<?> cluster) {
 
   /**
    * Whether a group has no leader because it needs an absent voter, which may hold a torn entry as
-   * committed. If so, the seed is counted as excused.
+   * committed, or a former member. If so, the seed is counted as excused.
    *
    * @param isHealed whether a machine has no fault left that keeps it from answering
    */
   public boolean excusesWait(Predicate<Machine> isHealed) {
-    boolean waits =
-        cluster.members().stream()
-            .flatMap(machine -> machine.nodes().stream())
-            .map(RaftNode::group)
-            .distinct()
-            .anyMatch(group -> awaitsAbsentVoter(group, replicasOf(group, isHealed)));
-    if (waits) {
+    if (groups().anyMatch(group -> awaitsAbsentVoter(group, replicasOf(group, isHealed)))) {
       boolean mayReturn = !cluster.members().stream().allMatch(isHealed);
       cluster.marks().on(mayReturn ? Excuse.ABSENT_VOTER : Excuse.LOST_VOTER);
+      return true;
     }
-    return waits;
+    if (groups().anyMatch(group -> awaitsFormerMember(group, isHealed))) {
+      cluster.marks().on(Excuse.FORMER_MEMBER);
+      return true;
+    }
+    return false;
+  }
+
+  private Stream<Long> groups() {
+    return cluster.members().stream()
+        .flatMap(machine -> machine.nodes().stream())
+        .map(RaftNode::group)
+        .distinct();
   }
 
   /** The running replicas of a group, by member id. */
@@ -84,10 +91,41 @@ public record TornWrites(Cluster<?> cluster) {
     return replicas;
   }
 
-  private boolean awaitsAbsentVoter(long group, Map<Long, NodeView> healed) {
+  private boolean canElect(long group, Map<Long, NodeView> healed) {
     Map<Long, NodeView> voting = new TreeMap<>(healed);
     voting.keySet().removeIf(id -> isWithdrawn(group, id));
-    if (voting.values().stream().anyMatch(replica -> canWinByQuorum(group, replica, voting))) {
+    return voting.values().stream().anyMatch(replica -> canWinByQuorum(group, replica, voting));
+  }
+
+  /**
+   * While the longest log's configuration is uncommitted, the voters may be others than it says. A
+   * replica that has discarded a write then also needs the members that only its own log names.
+   */
+  private boolean awaitsFormerMember(long group, Predicate<Machine> isHealed) {
+    Map<Long, NodeView> healed = replicasOf(group, isHealed);
+    if (healed.isEmpty() || canElect(group, healed)) {
+      return false;
+    }
+    NodeView longest =
+        Collections.max(
+            healed.values(),
+            Comparator.comparing(NodeView::lastId).thenComparing(NodeView::commit));
+    Membership latest = longest.membership();
+    return latest.id().index() > longest.commit()
+        && healed.entrySet().stream()
+            .filter(replica -> hasDiscardedWrite(group, replica.getKey()))
+            .flatMap(replica -> replica.getValue().membership().members().stream())
+            .anyMatch(member -> !latest.contains(member.id()) && !answers(member.id(), isHealed));
+  }
+
+  /** A host answers even if it has no replica of the group. */
+  private boolean answers(long id, Predicate<Machine> isHealed) {
+    return cluster.members().stream()
+        .anyMatch(machine -> machine.id() == id && machine.isUp() && isHealed.test(machine));
+  }
+
+  private boolean awaitsAbsentVoter(long group, Map<Long, NodeView> healed) {
+    if (canElect(group, healed)) {
       return false;
     }
     // A stale directory is as good as absent. One that has only discarded its last write answers.

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.tool;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.simulator.Profile;
+import dev.balsa.raft.simulator.SeedResult;
+import dev.balsa.raft.simulator.coverage.Excuse;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("slow")
+class FormerMemberTest {
+  /**
+   * Members 2 and 3 discard a write and miss the removal of member 5, which is then shut down. The
+   * removal of member 8 is uncommitted, and needs one of the two.
+   */
+  @Test
+  void aWaitForARemovedMemberIsCountedAsAnExemption() {
+    Profile profile = Profile.named("torn-churn");
+    Subject subject = new Subject(profile, 25035291431529L, Duration.ofSeconds(60), null);
+
+    SeedResult result = subject.run(profile.faults(), null);
+
+    assertThat(result.violation()).isNull();
+    assertThat(result.marks()).contains(Excuse.FORMER_MEMBER.toString());
+  }
+}
