@@ -123,6 +123,10 @@ public final class Checkers {
     return replies;
   }
 
+  public Replication replication() {
+    return replication;
+  }
+
   public BoundedTerms terms() {
     return terms;
   }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.check;
 
+import static dev.balsa.raft.model.GatedFeature.ENTRY_REPAIR;
+
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.AppendEntriesResponse;
 import dev.balsa.raft.message.HeartbeatResponse;
@@ -11,6 +13,7 @@ import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.trace.TraceEvent;
+import java.util.function.Predicate;
 
 /**
  * A leader goes by what its followers tell it (paper, section 5.3): it does not go back behind what
@@ -52,9 +55,20 @@ public final class Replication {
   /** By leader and id; null for who is no member, or has said what cannot be true. */
   private final PerMember<Follower[]> followers = new PerMember<>();
 
+  private Predicate<Observed> isExcused = leader -> false;
+
   Replication(Verdict verdict, NodeOptions options) {
     this.verdict = verdict;
     this.silentTicks = (long) SILENT_ELECTIONS * options.electionTicks();
+  }
+
+  /**
+   * Sets who decides about a leader at feature level 0 whose own copy of an applied entry is
+   * corrupt, and which is silent to a follower that needs it. It cannot ask a peer for the entry,
+   * so it can go on only if its state machine can write a snapshot.
+   */
+  public void excuseCorruptLeaderIf(Predicate<Observed> excuse) {
+    isExcused = excuse;
   }
 
   public void onRoleChanged(Observed member, NodeView before, TraceEvent.RoleChanged now) {
@@ -102,11 +116,17 @@ public final class Replication {
       onAnswer(all[(int) answer.from()], answer);
     } else if (message instanceof HeartbeatResponse answer
         && answer.term() == before.term()
-        && isNeglected(all[(int) answer.from()], answer, before)) {
+        && isNeglected(all[(int) answer.from()], answer, before)
+        && !(lacksEntryFor(all[(int) answer.from()], before) && isExcused.test(member))) {
       verdict.violated(
           Property.PROGRESS,
           member + " sends nothing more to " + answer.from() + ", which lives and is behind");
     }
+  }
+
+  private static boolean lacksEntryFor(Follower follower, NodeView leader) {
+    return !ENTRY_REPAIR.isOn(leader.membership().featureLevel())
+        && leader.hasAppliedCorruptAfter(follower.acknowledged);
   }
 
   private static void onAnswer(Follower follower, AppendEntriesResponse answer) {

@@ -20,6 +20,7 @@ import dev.balsa.raft.simulator.service.Conversation;
 import dev.balsa.raft.simulator.service.DatabaseFiles;
 import dev.balsa.raft.simulator.service.Machines;
 import dev.balsa.raft.simulator.time.SeededRandom;
+import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.MigrationControl;
 import dev.balsa.raft.spi.StateMachine;
@@ -96,6 +97,7 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
         new Machines<>(
             setup.machines, conversation, setup.digestEvery, checkers, scheduler(), trace());
     checkers.configurations().begin(bootstrap.membership());
+    checkers.replication().excuseCorruptLeaderIf(this::excusesCorruptLeader);
     trace().note("settings", 0, options().toString());
     for (int i = 0; i < setup.members; i++) {
       add(true);
@@ -219,6 +221,19 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
   /** Whether the cluster has to serve again once all is healed. */
   public boolean mustRecover() {
     return setup.mustRecover;
+  }
+
+  /** A durable state machine writes no snapshot at feature level 0, so the entry stays corrupt. */
+  private boolean excusesCorruptLeader(Observed leader) {
+    boolean isExcused =
+        !mustRecover()
+            && members().stream()
+                .filter(member -> member.observed() == leader)
+                .anyMatch(member -> member.machine() instanceof DurableStateMachine);
+    if (isExcused) {
+      marks().on(Excuse.LEVEL_0_LEADER);
+    }
+    return isExcused;
   }
 
   /** Whether all harm of this run is of one kind: only then a story's own bounds hold. */

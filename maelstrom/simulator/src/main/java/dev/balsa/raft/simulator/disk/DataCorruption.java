@@ -10,6 +10,7 @@ import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.coverage.Marks;
 import dev.balsa.raft.simulator.coverage.Withheld;
 import dev.balsa.raft.simulator.time.SeededRandom;
+import dev.balsa.raft.wal.sim.SimulatedFileSystem;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * Corrupts the data of the main group's entries and snapshots on one disk, and leaves term, vote
  * and entry identities alone. The caller can refuse a fault by its effect. That effect is
  * predicted, and not tried on the log: a log that wrongly gave up would otherwise never get the
- * fault.
+ * fault. Only on a disk with a torn write that is yet to be discarded is the fault tried first.
  */
 @NullMarked
 public final class DataCorruption {
@@ -43,6 +44,9 @@ public final class DataCorruption {
 
   /** The same for an entry that a power cut has torn, which excuses no failure. */
   private boolean mayBeTorn;
+
+  /** Whether a cut has ever reordered a write. A log that awaits a discard reads as intact. */
+  private boolean wasReordered;
 
   /** The entries that were corrupted after they were durable, although they may look torn. */
   private final Set<EntryId> corrupted = new TreeSet<>();
@@ -64,6 +68,7 @@ public final class DataCorruption {
 
   void onReordered() {
     mayBeTorn = true;
+    wasReordered = true;
   }
 
   private boolean wasNeverDurable(EntryId torn) {
@@ -110,6 +115,7 @@ public final class DataCorruption {
         marks.allows(areCopiesOf(entry, places), Withheld.UNLOCATED_ENTRY) ? readable() : null;
     if (before == null
         || !marks.allows(!before.corrupt().contains(entry.id()), Withheld.SECOND_DISK_FAULT)
+        || !marks.allows(!preventsDiscard(places, bit), Withheld.SECOND_DISK_FAULT)
         || !isAllowed.test(before.withCorrupt(entry.id()))) {
       return false;
     }
@@ -117,6 +123,19 @@ public final class DataCorruption {
     corrupted.add(entry.id());
     isPending = true;
     return true;
+  }
+
+  /**
+   * Whether the next start has to discard a torn write, and could not after this fault. It refuses
+   * if the batch before that write is corrupt, because that batch would then pass for torn too.
+   */
+  private boolean preventsDiscard(List<Place> places, int bit) {
+    if (!wasReordered || !DiskContents.hasWriteToDiscard(disk.files().copy())) {
+      return false;
+    }
+    SimulatedFileSystem copy = disk.files().copy();
+    places.forEach(place -> place.flipBit(copy, bit));
+    return DiskContents.read(copy, owner.observed(), this::wasNeverDurable) == null;
   }
 
   /**

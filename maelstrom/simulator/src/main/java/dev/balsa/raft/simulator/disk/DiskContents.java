@@ -32,9 +32,7 @@ public record DiskContents(
   /** Reads a copy of a disk, and changes it. Null if the log has lost its state, or is empty. */
   static @Nullable DiskContents read(
       SimulatedFileSystem copy, Observed member, Predicate<EntryId> wasNeverDurable) {
-    copy.crash(CrashMode.KEEP_ALL, SeededRandom.ofSeed(0));
-    copy.limitCapacity(Long.MAX_VALUE);
-    try (LogEngine wal = SimulatedDisk.openCopy(SimulatedDisk.config(copy).withRepair(true))) {
+    try (LogEngine wal = open(copy)) {
       RecoveredLog found = wal.recover(Observed.GROUP);
       if (found == null) {
         return null;
@@ -48,6 +46,21 @@ public record DiskContents(
     } catch (IOException e) {
       return null;
     }
+  }
+
+  /** Whether a start discards the last write as torn. Changes the copy. */
+  static boolean hasWriteToDiscard(SimulatedFileSystem copy) {
+    try (LogEngine wal = open(copy)) {
+      return wal.tornWritesDropped() > 0;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private static LogEngine open(SimulatedFileSystem copy) throws IOException {
+    copy.crash(CrashMode.KEEP_ALL, SeededRandom.ofSeed(0));
+    copy.limitCapacity(Long.MAX_VALUE);
+    return SimulatedDisk.openCopy(SimulatedDisk.config(copy).withRepair(true));
   }
 
   private static boolean isIntact(LogEngine wal, EntryId snapshot) {

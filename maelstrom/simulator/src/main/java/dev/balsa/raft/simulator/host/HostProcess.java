@@ -283,7 +283,7 @@ public final class HostProcess implements Turns.Member {
   }
 
   private long effects() {
-    return cluster.trace().count() + coreEvents + storage.entriesRead();
+    return cluster.trace().count() + coreEvents + storage.entriesRead() + hosted().newBatches;
   }
 
   @Override

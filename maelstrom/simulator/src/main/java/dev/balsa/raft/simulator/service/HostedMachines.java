@@ -52,6 +52,9 @@ public final class HostedMachines {
   /** What commands have taken in the apply worker's current step. */
   public long spentNanos;
 
+  /** How many batches have taken a state machine further than it had ever been. */
+  public long newBatches;
+
   final LongFunction<FailingCommands> failingCommands;
 
   /** {@code failingCommands} is by group. */

@@ -37,6 +37,10 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
   private final TreeMap<Long, R> awaited = new TreeMap<>();
 
   private long lastApplied;
+
+  /** Unlike {@link #lastApplied}, this does not go back when the state is replaced. */
+  private long highestApplied;
+
   private byte[] lastRead;
   private Origin origin;
   private boolean hasRestored;
@@ -260,6 +264,10 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
       }
       apply(batch, begin, end);
       begin = end;
+    }
+    if (lastApplied > highestApplied) {
+      highestApplied = lastApplied;
+      hosted.newBatches++;
     }
   }
 

@@ -17,6 +17,9 @@ class RareSchedulesTest {
     "unknown peers connect before the first election, idle-connections, 6527930365694, 5",
     "an old log returns and gets its database back, repair-5, 3342857233442, 60",
     "a drill begins long before a planned drain, dead-host-drills, 6527930369207, 30",
+    "a level 0 leader cannot send a corrupt entry, repair-beyond, 25035291432346, 60",
+    "corruption is aimed at the batch before a torn write, repair, 25035291436126, 60",
+    "a busy apply worker never rests, slow-links, 25035291438768, 40",
     "an outdated original returns during a repair, operator, 3342857234616, 60",
     "the operator discards the copy of a failed restore, shard-drills, 6527930366895, 10"
   })
