@@ -13,6 +13,7 @@ import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.Marks;
 import dev.balsa.raft.simulator.coverage.Situation;
 import dev.balsa.raft.simulator.disk.Watch;
+import dev.balsa.raft.simulator.network.SimulatedTransport;
 import dev.balsa.raft.trace.TraceEvent;
 import java.util.Collections;
 import java.util.Comparator;
@@ -99,7 +100,7 @@ public record TornWrites(Cluster<?> cluster) {
 
   /**
    * While the longest log's configuration is uncommitted, the voters may be others than it says. A
-   * replica that has discarded a write then also needs the members that only its own log names.
+   * replica that has discarded a write then also needs the former members that it still knows.
    */
   private boolean awaitsFormerMember(long group, Predicate<Machine> isHealed) {
     Map<Long, NodeView> healed = replicasOf(group, isHealed);
@@ -112,10 +113,15 @@ public record TornWrites(Cluster<?> cluster) {
             Comparator.comparing(NodeView::lastId).thenComparing(NodeView::commit));
     Membership latest = longest.membership();
     return latest.id().index() > longest.commit()
-        && healed.entrySet().stream()
-            .filter(replica -> hasDiscardedWrite(group, replica.getKey()))
-            .flatMap(replica -> replica.getValue().membership().members().stream())
-            .anyMatch(member -> !latest.contains(member.id()) && !answers(member.id(), isHealed));
+        && cluster.allMachines().stream()
+            .map(Machine::id)
+            .filter(host -> !latest.contains(host) && !answers(host, isHealed))
+            .anyMatch(host -> healed.keySet().stream().anyMatch(id -> asks(group, id, host)));
+  }
+
+  private boolean asks(long group, long id, long host) {
+    SimulatedTransport transport = cluster.member(id).transport();
+    return hasDiscardedWrite(group, id) && transport != null && transport.hasPeer(host);
   }
 
   /** A host answers even if it has no replica of the group. */

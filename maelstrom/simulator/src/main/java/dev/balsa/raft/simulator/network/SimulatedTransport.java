@@ -195,6 +195,11 @@ public final class SimulatedTransport implements Transport {
     return peer.beatFrame;
   }
 
+  /** Whether its host has added this peer, and has not removed it. */
+  public boolean hasPeer(long id) {
+    return peers[(int) id] != null;
+  }
+
   @Override
   public boolean isReachable(long id) {
     Peer peer = peers[(int) id];

@@ -8,18 +8,22 @@ import dev.balsa.raft.simulator.SeedResult;
 import dev.balsa.raft.simulator.coverage.Excuse;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
 class FormerMemberTest {
   /**
-   * Members 2 and 3 discard a write and miss the removal of member 5, which is then shut down. The
-   * removal of member 8 is uncommitted, and needs one of the two.
+   * In the first seed, members 2 and 3 discard a write and miss the removal of member 5, which is
+   * then shut down. The removal of member 8 is uncommitted, and needs one of the two. In the
+   * second, two members discard a write before they know that the removal of member 21 is
+   * committed.
    */
-  @Test
-  void aWaitForARemovedMemberIsCountedAsAnExemption() {
+  @ParameterizedTest
+  @ValueSource(longs = {25035291431529L, 25035291444414L})
+  void aWaitForARemovedMemberIsCountedAsAnExemption(long seed) {
     Profile profile = Profile.named("torn-churn");
-    Subject subject = new Subject(profile, 25035291431529L, Duration.ofSeconds(60), null);
+    Subject subject = new Subject(profile, seed, Duration.ofSeconds(60), null);
 
     SeedResult result = subject.run(profile.faults(), null);
 
