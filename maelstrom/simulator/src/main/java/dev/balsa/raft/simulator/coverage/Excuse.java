@@ -50,8 +50,7 @@ public enum Excuse {
       OPERATOR, "the simulator restarted a host whose new group failed on a full disk"),
   ABSENT_VOTER(OPERATOR, "a group with a torn write waited for an absent voter"),
   LOST_VOTER(OPERATOR, "a group with a torn write needs a recovery, because a voter has no log"),
-  FORMER_MEMBER(
-      OPERATOR, "a group with a torn write in a change of members waited for a former member"),
+  NON_VOTER(OPERATOR, "a group with a torn write in a change of members waited for a non-voter"),
   DISCARD_NEEDS_LEVEL(
       OPERATOR, "below feature level 3 a torn write was withheld, or cost a member its log"),
   CORRUPT_WRITE_DISCARDED(

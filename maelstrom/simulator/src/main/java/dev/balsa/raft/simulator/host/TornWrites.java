@@ -57,7 +57,7 @@ public record TornWrites(Cluster<?> cluster) {
 
   /**
    * Whether a group has no leader because it needs an absent voter, which may hold a torn entry as
-   * committed, or a former member. If so, the seed is counted as excused.
+   * committed, or a non-voter. If so, the seed is counted as excused.
    *
    * @param isHealed whether a machine has no fault left that keeps it from answering
    */
@@ -67,8 +67,8 @@ public record TornWrites(Cluster<?> cluster) {
       cluster.marks().on(mayReturn ? Excuse.ABSENT_VOTER : Excuse.LOST_VOTER);
       return true;
     }
-    if (groups().anyMatch(group -> awaitsFormerMember(group, isHealed))) {
-      cluster.marks().on(Excuse.FORMER_MEMBER);
+    if (groups().anyMatch(group -> awaitsNonVoter(group, isHealed))) {
+      cluster.marks().on(Excuse.NON_VOTER);
       return true;
     }
     return false;
@@ -100,9 +100,10 @@ public record TornWrites(Cluster<?> cluster) {
 
   /**
    * While the longest log's configuration is uncommitted, the voters may be others than it says. A
-   * replica that has discarded a write then also needs the former members that it still knows.
+   * replica that has discarded a write then also needs the learners and former members that it
+   * knows.
    */
-  private boolean awaitsFormerMember(long group, Predicate<Machine> isHealed) {
+  private boolean awaitsNonVoter(long group, Predicate<Machine> isHealed) {
     Map<Long, NodeView> healed = replicasOf(group, isHealed);
     if (healed.isEmpty() || canElect(group, healed)) {
       return false;
@@ -115,7 +116,7 @@ public record TornWrites(Cluster<?> cluster) {
     return latest.id().index() > longest.commit()
         && cluster.allMachines().stream()
             .map(Machine::id)
-            .filter(host -> !latest.contains(host) && !answers(host, isHealed))
+            .filter(host -> !latest.isVoter(host) && !answers(host, isHealed))
             .anyMatch(host -> healed.keySet().stream().anyMatch(id -> asks(group, id, host)));
   }
 

@@ -12,22 +12,22 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
-class FormerMemberTest {
+class NonVoterWaitTest {
   /**
    * In the first seed, members 2 and 3 discard a write and miss the removal of member 5, which is
    * then shut down. The removal of member 8 is uncommitted, and needs one of the two. In the
    * second, two members discard a write before they know that the removal of member 21 is
-   * committed.
+   * committed. In the third, learner 11 is down until the end.
    */
   @ParameterizedTest
-  @ValueSource(longs = {25035291431529L, 25035291444414L})
-  void aWaitForARemovedMemberIsCountedAsAnExemption(long seed) {
+  @ValueSource(longs = {25035291431529L, 25035291444414L, 25035291445558L})
+  void aWaitForANonVoterIsCountedAsAnExemption(long seed) {
     Profile profile = Profile.named("torn-churn");
     Subject subject = new Subject(profile, seed, Duration.ofSeconds(60), null);
 
     SeedResult result = subject.run(profile.faults(), null);
 
     assertThat(result.violation()).isNull();
-    assertThat(result.marks()).contains(Excuse.FORMER_MEMBER.toString());
+    assertThat(result.marks()).contains(Excuse.NON_VOTER.toString());
   }
 }
