@@ -26,6 +26,8 @@ public enum Excuse {
       OPERATOR, "the simulator kept a member down whose disk had lost writes unnoticed"),
   GROUP_DELETED(DATA_LOST, "the simulator deleted a further group that had lost replicas"),
   COPY_DISCARDED(OPERATOR, "the simulator discarded a replica that was kept for lack of proof"),
+  EARLIER_ATTEMPT_DISCARDED(
+      OPERATOR, "a copy with a torn write waited until another attempt's replica was discarded"),
   DISCARD_REQUESTED(
       DATA_LOST, "a replica of an old founding was deleted on request, without proof"),
   CORRUPTION_NOT_REPORTED(
