@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.story;
 
+import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.simulator.cluster.Callers;
 import dev.balsa.raft.simulator.cluster.Callers.Connection;
@@ -101,9 +102,16 @@ public final class ApplyStories extends Story {
     Consumer<@Nullable Throwable> check = failure -> after(0, () -> checkQuiet(start, failure));
     world.members().stream()
         .filter(SimulatedMember::isRunning)
-        .max(Comparator.comparingLong(member -> member.view().applied()))
+        .max(
+            Comparator.<SimulatedMember<?>>comparingLong(member -> member.view().applied())
+                .thenComparing(ApplyStories::takesClients))
         .ifPresent(at -> all.proposeCheap(at.id(), quiet, check));
     after(SECOND, () -> callQuietly(all, quiet, end));
+  }
+
+  /** The lag is measured in rounds, so a member that has just caught up refuses for one more. */
+  private static boolean takesClients(SimulatedMember<?> member) {
+    return member.nodes().stream().noneMatch(node -> node.condition().has(Limit.APPLY_BEHIND));
   }
 
   private void checkQuiet(long start, @Nullable Throwable failure) {
