@@ -4,11 +4,14 @@ package dev.balsa.raft.wal;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.spi.DirectoryState;
 import dev.balsa.raft.spi.LogIdentity;
+import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.StateLostException;
 import dev.balsa.raft.spi.StorageFinding;
 import dev.balsa.raft.wal.format.CorruptionErrors;
 import dev.balsa.raft.wal.format.Damage;
 import dev.balsa.raft.wal.format.SegmentHeader;
+import dev.balsa.raft.wal.format.StoredSnapshot;
+import dev.balsa.raft.wal.fs.RehearsalFileSystem;
 import dev.balsa.raft.wal.log.GroupLog;
 import dev.balsa.raft.wal.recovery.Recovery;
 import dev.balsa.raft.wal.recovery.Salvage;
@@ -17,6 +20,7 @@ import dev.balsa.raft.wal.recovery.TailShrinker;
 import dev.balsa.raft.wal.recovery.TornWrite;
 import dev.balsa.raft.wal.segment.DataDirectory;
 import dev.balsa.raft.wal.segment.Segment;
+import dev.balsa.raft.wal.snapshot.SnapshotFiles;
 import dev.balsa.raft.wal.snapshot.SnapshotName;
 import java.io.IOException;
 import java.util.List;
@@ -224,11 +228,37 @@ final class LogOpener {
   /** Opens a log that was refused as corrupt. */
   private static void salvage(Wal wal, WalException refusal, @Nullable LogIdentity expected)
       throws IOException {
-    Salvage salvage = Salvage.analyze(wal.config, SnapshotName.list(wal.config), refusal, expected);
+    Salvage salvage = analyze(wal.config, refusal, expected);
     DataDirectory.removeLeftovers(wal.config);
     salvage.apply(wal.segments, wal.usage, wal.groups, wal.writer, wal.records);
     openSnapshots(wal, salvage.newest());
     wal.boot(salvage.newest());
+  }
+
+  /** Reads a log that was refused as corrupt, and changes nothing. */
+  static Salvage analyze(WalConfig config, WalException refusal, @Nullable LogIdentity expected)
+      throws IOException {
+    return Salvage.analyze(
+        config, SnapshotName.list(config), file -> holdsState(config, file), refusal, expected);
+  }
+
+  /**
+   * Whether a snapshot is intact, and is not only the marker of a durable state machine, whose
+   * database may be lost. Reads all of the file.
+   */
+  private static boolean holdsState(WalConfig config, StoredSnapshot file) {
+    // With repair off, this store reports no corruption. The log's own store will.
+    SnapshotFiles store =
+        new SnapshotFiles(
+            config.withRepair(false).withFileSystem(new RehearsalFileSystem(config.fileSystem())));
+    try {
+      store.open(file.clusterId());
+      try (SnapshotStore.Source source = store.open(file.group(), file.snapshot().id())) {
+        return source != null && CommandReplay.markedIndex(PositionalInput.of(source)) < 0;
+      }
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   private static void emptyCorruptSegments(Wal wal) throws IOException {

@@ -45,7 +45,10 @@ final class RepairRehearsal {
         if (!wal.hasDiscardedWrite && state.withdrawnGroups().contains(group)) {
           needed.add("group " + group + ": the end of its log, which this replica may have lost");
         }
+        EntryId snapshot = Objects.requireNonNull(wal.recover(group)).snapshot().id();
         List<EntryId> corrupt = new ArrayList<>(wal.corruptEntries(group));
+        // The member needs no copy of an entry that its snapshot covers, only that snapshot.
+        corrupt.removeIf(entry -> entry.index() <= snapshot.index());
         if (corrupt.removeAll(Set.copyOf(wal.tornEntries(group)))) {
           torn = (write == null ? "a write before an earlier start is incomplete" : write) + MARKED;
         }
@@ -60,7 +63,6 @@ final class RepairRehearsal {
                   + " to "
                   + corrupt.get(corrupt.size() - 1).index());
         }
-        EntryId snapshot = Objects.requireNonNull(wal.recover(group)).snapshot().id();
         String problem = snapshot.index() == 0 ? null : problemOf(wal.snapshots(), group, snapshot);
         if (problem != null) {
           needed.add(

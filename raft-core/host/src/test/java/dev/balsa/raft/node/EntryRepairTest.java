@@ -174,6 +174,41 @@ class EntryRepairTest {
   }
 
   @Test
+  void noEntryIsCompactedUntilACorruptSnapshotHasBeenReplaced() {
+    use(new RepairCluster(1, 1, options -> options.entryCacheBytes(0)));
+    long last = members.write(5);
+    TestMember sole = cluster.leader();
+    members.snapshot(sole);
+    sole.disk.snapshots().corruptAll();
+    sole.disk.corrupt(1, last - 1);
+
+    cluster.tickUntil(() -> sole.status().firstIndex() == last);
+
+    assertThat(sole.disk.snapshots().countSetAside()).isOne();
+    members.restart(sole);
+    members.awaitHealthy();
+  }
+
+  @Test
+  void aMemberWithoutItsStateSuppliesTheEntriesBeforeACorruptOne() {
+    use(new RepairCluster(2, 1, options -> options.entryCacheBytes(0)));
+    long last = members.write(5);
+    TestMember lost = cluster.member(1);
+    members.snapshot(lost);
+    members.crashAll();
+    lost.disk.snapshots().corruptAll();
+    lost.disk.corrupt(1, last - 1);
+    cluster.member(2).disk.corrupt(1, last - 2);
+    cluster.start(1);
+    members.awaitBlocked(lost);
+    assertThat(lost.status().firstIndex()).isOne();
+
+    cluster.start(2);
+
+    members.awaitHealthy();
+  }
+
+  @Test
   void anEntryThatIsStillInMemoryIsWrittenAgain() {
     use(RepairCluster.of(1));
     long last = members.write(3);

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -213,9 +214,10 @@ public final class SalvagedGroup {
    * Decides what the group goes on with, at the end of the log.
    *
    * @param files the group's finished snapshot files, oldest first
+   * @param holdsState whether the snapshot with this id can replace the entries that it covers
    * @return what is uncertain, or null if nothing is
    */
-  @Nullable String settle(List<SnapshotMetadata> files) {
+  @Nullable String settle(List<SnapshotMetadata> files, Predicate<EntryId> holdsState) {
     if (!isHardStateCertain) {
       return "no later record repeats its term and vote";
     }
@@ -224,7 +226,7 @@ public final class SalvagedGroup {
     }
     SnapshotMetadata base = snapshot;
     // The record of the latest snapshot may be in a gap, and the one before it deleted.
-    if (base == null || !files.contains(base) || highestUnusable(base.index()) > base.index()) {
+    if (base == null || !files.contains(base) || highestUnusable() > base.index()) {
       for (SnapshotMetadata file : files) {
         if ((base == null || file.index() > base.index()) && isPrefix(file.id())) {
           base = file;
@@ -234,13 +236,17 @@ public final class SalvagedGroup {
     if (base == null) {
       return "its first configuration is unreadable, and it has no snapshot";
     }
-    long unusable = highestUnusable(base.index());
+    long unusable = highestUnusable();
     if (unusable > base.index()) {
       return entries.containsKey(unusable)
           ? "the configuration in entry " + unusable + " is corrupt"
           : "entry " + unusable + " is above its snapshot, and its record is lost or unconfirmed";
     }
-    settled = new Persist.Compaction(base, Math.max(first, unusable + 1));
+    long corrupt = highestCorruptUpTo(base.index());
+    // Dropping a corrupt entry drops all earlier ones, which may be the group's last intact copies.
+    // Without proof that the snapshot replaces them, it stays in the log, marked as corrupt.
+    long dropped = corrupt > unusable && holdsState.test(base.id()) ? corrupt : unusable;
+    settled = new Persist.Compaction(base, Math.max(first, dropped + 1));
     return null;
   }
 
@@ -258,19 +264,26 @@ public final class SalvagedGroup {
     return entry != null && entry.place.id().term() == term;
   }
 
-  /** The highest index that the log cannot go on holding, with a snapshot at this one. */
-  private long highestUnusable(long snapshotIndex) {
+  /** The highest index that the log cannot go on holding. */
+  private long highestUnusable() {
     long at = last.index();
     for (; at >= first; at--) {
       Stored entry = entries.get(at);
       // The core needs every configuration above the snapshot before it can start.
-      if (entry == null
-          || (entry.data == null
-              && (at <= snapshotIndex || entry.place.type() == EntryType.CONFIGURATION))) {
+      if (entry == null || (entry.data == null && entry.place.type() == EntryType.CONFIGURATION)) {
         break;
       }
     }
     return at;
+  }
+
+  /** The highest index up to this one whose data is corrupt, or 0. */
+  private long highestCorruptUpTo(long index) {
+    return entries.headMap(index, true).descendingMap().values().stream()
+        .filter(entry -> entry.data == null)
+        .mapToLong(entry -> entry.place.id().index())
+        .findFirst()
+        .orElse(0);
   }
 
   /** The needed entries that are corrupt and not torn, after {@link #settle}. */

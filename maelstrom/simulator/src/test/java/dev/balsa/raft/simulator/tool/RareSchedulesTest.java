@@ -19,6 +19,7 @@ class RareSchedulesTest {
     "a drill begins long before a planned drain, dead-host-drills, 6527930369207, 30",
     "a level 0 leader cannot send a corrupt entry, repair-beyond, 25035291432346, 60",
     "corruption is aimed at the batch before a torn write, repair, 25035291436126, 60",
+    "the last copy of an entry is behind a corrupt snapshot, repair-5, 25035291443387, 60",
     "a busy apply worker never rests, slow-links, 25035291438768, 40",
     "a member that was far behind draws level with its leader, apply-overload, 25035291445759, 65",
     "an outdated original returns during a repair, operator, 3342857234616, 60",

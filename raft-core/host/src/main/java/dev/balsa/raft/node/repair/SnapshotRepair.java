@@ -36,6 +36,7 @@ import org.slf4j.LoggerFactory;
 @NullMarked
 final class SnapshotRepair {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
+  private static final Runnable NOTHING = () -> {};
 
   private final HostContext context;
   private final GroupHandle group;
@@ -85,19 +86,36 @@ final class SnapshotRepair {
       isRecheckDue |= readsAll;
       return;
     }
+    beginCheck(current.id(), readsAll, NOTHING);
+  }
+
+  /**
+   * Reads all of the snapshot that the log begins with, and runs the action if it is intact and
+   * still that snapshot. Does nothing during another check, or while the member lacks its state.
+   */
+  void ifIntact(Runnable action) {
+    SnapshotMetadata current = snapshots.servable();
+    if (current != null && !isChecking) {
+      beginCheck(current.id(), true, action);
+    }
+  }
+
+  private void beginCheck(EntryId id, boolean readsAll, Runnable ifIntact) {
     isChecking = true;
-    context.snapshotsOf(group.id()).add(Task.of(() -> inspect(current.id(), readsAll)));
+    context.snapshotsOf(group.id()).add(Task.of(() -> inspect(id, readsAll, ifIntact)));
   }
 
   /** Called by the snapshot worker. */
-  private void inspect(EntryId id, boolean readsAll) {
+  private void inspect(EntryId id, boolean readsAll, Runnable ifIntact) {
     if (group.isOut()) {
       return;
     }
     String found = null;
+    boolean isIntact = false;
     try {
       SnapshotStore store = context.storage.snapshots();
       found = SnapshotCheck.problemOf(store, group.id(), id, readsAll);
+      isIntact = found == null;
       if (found != null) {
         store.setAside(group.id(), id);
       }
@@ -105,12 +123,16 @@ final class SnapshotRepair {
       LOG.warn("group {}: cannot check or set aside the snapshot {}", group.id(), id, e);
     }
     String result = found;
-    group.post(() -> onChecked(id.index(), result));
+    Runnable action = isIntact ? ifIntact : NOTHING;
+    group.post(() -> onChecked(id.index(), result, action));
   }
 
-  private void onChecked(long index, @Nullable String found) {
+  private void onChecked(long index, @Nullable String found, Runnable ifCurrent) {
     isChecking = false;
     long current = core.status().snapshotIndex();
+    if (index == current) {
+      ifCurrent.run();
+    }
     // Otherwise a newer one has replaced it, and it was removed as usual.
     if (found != null && index == current) {
       problem = found;

@@ -59,6 +59,22 @@ class DurableRepairTest {
   }
 
   @Test
+  void aLostDatabaseKeepsTheEntriesBeforeACorruptOne(@TempDir Path root) throws IOException {
+    start(root, 100);
+    Peer lost = cluster.loseDatabase();
+    lost.disk.corrupt(1, lost.node.status().snapshotIndex() - 1);
+    cluster.isolate(lost.id);
+
+    lost.start();
+    cluster.tick(100);
+
+    assertThat(lost.node.status().firstIndex()).isOne();
+    cluster.isolate(0);
+    cluster.awaitCaughtUp(lost);
+    cluster.tickUntil(() -> lost.node.repairs().isEmpty());
+  }
+
+  @Test
   void aPeersCheckpointReplacesAnEntryWhenNoMemberCanBeElected(@TempDir Path root)
       throws IOException {
     start(root, 0);
