@@ -310,7 +310,6 @@ class CheckCommandTest {
                 "{'type':'balances_ok','balances':{'0':17,'1':%d,'2':17,'3':%d,'4':23}}")
             .replace("\"process\":0", "\"process\":-1");
     assertThat(check(done + lost + read.formatted(23, 20), "-w", "bank")).isZero();
-    assertThat(out.toString()).contains("note: transfers of unknown outcome");
     assertThat(check(done + lost + read.formatted(20, 23), "-w", "bank")).isEqualTo(1);
     assertThat(out.toString()).contains("the total of accounts [0, 1] is 40");
   }

@@ -6,6 +6,7 @@ import dev.balsa.raft.checker.Operation;
 import dev.balsa.raft.checker.Outcome;
 import java.math.BigInteger;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -13,7 +14,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
-import java.util.function.ToLongFunction;
+import java.util.stream.LongStream;
 
 /** Accounts between which money is moved, and which are read all at once. */
 public final class BankCheck {
@@ -49,9 +50,6 @@ public final class BankCheck {
    * What is wrong: a read of other accounts, of another total, or of debts, which nobody is
    * allowed; and at the end a balance that is not the sum of all transfers that succeeded and of
    * some that may have. If that cannot be decided, the list has an entry that says so.
-   *
-   * <p>Transfers of unknown outcome are chosen for each account separately. So money that goes
-   * astray among accounts that such transfers connect can be missed.
    *
    * @param opening what each account had at first
    */
@@ -95,39 +93,71 @@ public final class BankCheck {
       }
     }
     if (wrong.isEmpty()) {
-      checkGroups(opening, history, wrong);
+      checkGroups(opening, history, wrong, undecided);
     }
     return wrong;
   }
 
-  /** Whatever their outcome, transfers within a group of accounts do not change its total. */
+  /** A transfer of unknown outcome has changed both of its accounts, or neither. */
   private static void checkGroups(
-      Map<String, Long> opening, History<Input, Map<String, Long>> history, List<String> wrong) {
+      Map<String, Long> opening,
+      History<Input, Map<String, Long>> history,
+      List<String> wrong,
+      Consumer<String> undecided) {
+    List<Input> uncertain = transfers(history, Outcome.UNKNOWN);
+    Map<String, Long> certain = new TreeMap<>(opening);
+    for (Input transfer : transfers(history, Outcome.OK)) {
+      certain.merge(transfer.from(), -transfer.amount(), Long::sum);
+      certain.merge(transfer.to(), transfer.amount(), Long::sum);
+    }
+    List<Operation<Input, Map<String, Long>>> finals = Finals.of(history, Input::isRead);
+    for (Set<String> group : connectedAccounts(uncertain)) {
+      List<String> accounts = List.copyOf(group);
+      List<Input> within = uncertain.stream().filter(one -> group.contains(one.from())).toList();
+      Map<Map<String, Long>, PossibleSums.Answer> answers = new HashMap<>();
+      for (Operation<Input, Map<String, Long>> read : finals) {
+        long[] changes =
+            accounts.stream()
+                .mapToLong(
+                    one -> read.output().getOrDefault(one, 0L) - certain.getOrDefault(one, 0L))
+                .toArray();
+        if (LongStream.of(changes).sum() != 0) {
+          long total = accounts.stream().mapToLong(one -> certain.getOrDefault(one, 0L)).sum();
+          wrong.add("the total of accounts " + group + " is " + total + ": " + read);
+          continue;
+        }
+        String choices = within.size() + " transfers of unknown outcome among accounts " + group;
+        switch (answers.computeIfAbsent(
+            read.output(), any -> TransferChoice.explains(accounts, within, changes))) {
+          case YES -> {}
+          case NO -> wrong.add("no choice of the " + choices + " explains " + read);
+          case UNKNOWN ->
+              undecided.accept(
+                  "the checker cannot decide whether %s explain %s; use fewer accounts, or a shorter run"
+                      .formatted(choices, read));
+        }
+      }
+    }
+  }
+
+  private static List<Input> transfers(History<Input, Map<String, Long>> history, Outcome outcome) {
+    return history.stream()
+        .filter(one -> !one.input().isRead() && one.outcome() == outcome)
+        .map(Operation::input)
+        .toList();
+  }
+
+  /** The groups of accounts that these transfers connect. */
+  private static Set<Set<String>> connectedAccounts(List<Input> transfers) {
     Map<String, Set<String>> groups = new TreeMap<>();
-    for (Operation<Input, Map<String, Long>> one : history) {
-      if (!one.input().isRead() && one.outcome() == Outcome.UNKNOWN) {
-        Set<String> group = new TreeSet<>();
-        for (String account : List.of(one.input().from(), one.input().to())) {
-          group.addAll(groups.getOrDefault(account, Set.of(account)));
-        }
-        group.forEach(account -> groups.put(account, group));
+    for (Input transfer : transfers) {
+      Set<String> group = new TreeSet<>();
+      for (String account : List.of(transfer.from(), transfer.to())) {
+        group.addAll(groups.getOrDefault(account, Set.of(account)));
       }
+      group.forEach(account -> groups.put(account, group));
     }
-    for (Set<String> group : new LinkedHashSet<>(groups.values())) {
-      ToLongFunction<Map<String, Long>> total =
-          balances -> group.stream().mapToLong(name -> balances.getOrDefault(name, 0L)).sum();
-      long expected = total.applyAsLong(opening);
-      for (Operation<Input, Map<String, Long>> one : history) {
-        if (!one.input().isRead() && one.outcome() == Outcome.OK) {
-          expected += group.stream().mapToLong(one.input()::change).sum();
-        }
-      }
-      for (Operation<Input, Map<String, Long>> read : Finals.of(history, Input::isRead)) {
-        if (total.applyAsLong(read.output()) != expected) {
-          wrong.add("the total of accounts " + group + " is " + expected + ": " + read);
-        }
-      }
-    }
+    return new LinkedHashSet<>(groups.values());
   }
 
   private static BigInteger sum(Map<String, Long> balances) {

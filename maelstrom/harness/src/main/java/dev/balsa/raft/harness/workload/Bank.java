@@ -4,7 +4,6 @@ package dev.balsa.raft.harness.workload;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.balsa.raft.checker.History;
-import dev.balsa.raft.checker.Outcome;
 import dev.balsa.raft.checker.workload.BankCheck;
 import dev.balsa.raft.harness.json.Json;
 import java.util.ArrayList;
@@ -16,9 +15,6 @@ import java.util.random.RandomGenerator;
 /** Money is moved between accounts, and none is made or lost. */
 final class Bank implements Workload {
   private static final long BALANCE = 20;
-  private static final String LIMIT =
-      "transfers of unknown outcome are chosen for each account separately, so the checker can miss"
-          + " money that goes astray among the accounts that they connect";
 
   private final int accounts;
 
@@ -70,13 +66,7 @@ final class Bank implements Workload {
     List<String> wrong =
         BankCheck.check(
             opening, Translation.of(history, this::input, Bank::balances), undecided::add);
-    Findings findings = Findings.ofSums(history, wrong, undecided);
-    if (findings.verdict() == Verdict.VALID
-        && history.stream()
-            .anyMatch(one -> one.outcome() == Outcome.UNKNOWN && !isReadOnly(one.input()))) {
-      findings.details().put("limit", LIMIT);
-    }
-    return findings;
+    return Findings.ofSums(history, wrong, undecided);
   }
 
   private BankCheck.Input input(ObjectNode request) {
