@@ -20,6 +20,7 @@ import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.DirectoryState;
 import dev.balsa.raft.spi.StorageFinding;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -187,6 +188,43 @@ class EntryRepairTest {
     assertThat(sole.disk.snapshots().countSetAside()).isOne();
     members.restart(sole);
     members.awaitHealthy();
+  }
+
+  @Test
+  void aFullDiskKeepsTheEntriesBehindACorruptSnapshot() {
+    use(new RepairCluster(1, 1, options -> options.snapshotEvery(1000)));
+    long last = members.write(5);
+    TestMember sole = cluster.leader();
+    members.snapshot(sole);
+    sole.disk.snapshots().corruptAll();
+    sole.disk.snapshots().failCommits(new IOException("No space left on device"));
+    sole.disk.report(new StorageFinding(StorageFinding.Kind.CORRUPT_SNAPSHOT, 1, last, "1.snap"));
+    members.awaitBlocked(sole);
+
+    sole.disk.fillUp();
+    // The host notices a full disk at its next write.
+    members.write(1);
+    cluster.tick(200);
+
+    assertThat(sole.status().firstIndex()).isOne();
+  }
+
+  @Test
+  void aSnapshotThatCannotBeReadKeepsTheEntriesAndIsRetriedAfterAPause() {
+    use(new RepairCluster(1, 1, options -> options.entryCacheBytes(0)));
+    long last = members.write(5);
+    TestMember sole = cluster.leader();
+    members.snapshot(sole);
+    sole.disk.snapshots().failOpens(new AccessDeniedException("1.snap"));
+    sole.disk.corrupt(1, last - 1);
+    cluster.tickUntil(() -> !sole.node().repairs().isEmpty());
+    cluster.tick(10);
+
+    sole.disk.snapshots().failOpens(null);
+    cluster.tick(20);
+
+    assertThat(sole.status().firstIndex()).isOne();
+    cluster.tickUntil(() -> sole.status().firstIndex() == last);
   }
 
   @Test

@@ -128,6 +128,12 @@ public final class Scrubber extends WorkerAgent {
     // A group that does not run looks at its entries and snapshot when it starts.
     if (kind == StorageFinding.Kind.CORRUPT_ENTRY && group != null) {
       group.checkEntries();
+    } else if (kind == StorageFinding.Kind.CORRUPT_ENTRY) {
+      LOG.warn(
+          "member {}: group {} is not running and has a corrupt entry; the log cannot free its later"
+              + " segments until that group is started or deleted",
+          context.identity.member(),
+          finding.group());
     } else if (kind == StorageFinding.Kind.CORRUPT_SNAPSHOT && group != null) {
       group.checkSnapshot(finding.index(), true);
     } else if (kind == StorageFinding.Kind.REPAIRED_LOCALLY) {

@@ -38,6 +38,9 @@ final class SnapshotRepair {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
   private static final Runnable NOTHING = () -> {};
 
+  /** The pause after a read error, in election timeouts. Each attempt logs a warning. */
+  private static final int RETRY_TIMEOUTS = 10;
+
   private final HostContext context;
   private final GroupHandle group;
   private final GroupCore core;
@@ -49,6 +52,9 @@ final class SnapshotRepair {
 
   private boolean isStateLost;
   private boolean isChecking;
+
+  /** Before this tick, {@link #ifIntact} does not read again a snapshot that it could not read. */
+  private long retryTick;
 
   /** Why the state was discarded; null if it was not. */
   private @Nullable String discarded;
@@ -91,11 +97,12 @@ final class SnapshotRepair {
 
   /**
    * Reads all of the snapshot that the log begins with, and runs the action if it is intact and
-   * still that snapshot. Does nothing during another check, or while the member lacks its state.
+   * still that snapshot. Does nothing during another check, soon after a read error, or while the
+   * member lacks its state.
    */
   void ifIntact(Runnable action) {
     SnapshotMetadata current = snapshots.servable();
-    if (current != null && !isChecking) {
+    if (current != null && !isChecking && group.ticks() >= retryTick) {
       beginCheck(current.id(), true, action);
     }
   }
@@ -111,11 +118,11 @@ final class SnapshotRepair {
       return;
     }
     String found = null;
-    boolean isIntact = false;
+    Runnable next = this::pause;
     try {
       SnapshotStore store = context.storage.snapshots();
       found = SnapshotCheck.problemOf(store, group.id(), id, readsAll);
-      isIntact = found == null;
+      next = found == null ? ifIntact : NOTHING;
       if (found != null) {
         store.setAside(group.id(), id);
       }
@@ -123,8 +130,12 @@ final class SnapshotRepair {
       LOG.warn("group {}: cannot check or set aside the snapshot {}", group.id(), id, e);
     }
     String result = found;
-    Runnable action = isIntact ? ifIntact : NOTHING;
+    Runnable action = next;
     group.post(() -> onChecked(id.index(), result, action));
+  }
+
+  private void pause() {
+    retryTick = group.ticks() + (long) RETRY_TIMEOUTS * context.options.electionTicks();
   }
 
   private void onChecked(long index, @Nullable String found, Runnable ifCurrent) {

@@ -152,7 +152,8 @@ public final class GroupSnapshots implements GroupPart {
             snapshotBytes,
             this::stateBytes,
             this::transferBytes,
-            () -> isTaking && failures == 0);
+            () -> isTaking && failures == 0,
+            this::isUnusable);
     this.schedule =
         new SnapshotSchedule(context, budget, trimmer.sizes(), status, status.snapshotIndex());
     schedule.onSize(snapshotBytes);

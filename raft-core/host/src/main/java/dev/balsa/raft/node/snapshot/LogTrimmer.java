@@ -38,6 +38,7 @@ public final class LogTrimmer implements GroupPart {
   private final CatchUps catchUps;
   private final LongSupplier stateBytes;
   private final BooleanSupplier isSnapshotComing;
+  private final BooleanSupplier isSnapshotUnusable;
 
   private boolean isFull;
   private boolean isSpaceLow;
@@ -51,6 +52,7 @@ public final class LogTrimmer implements GroupPart {
    * @param stateBytes what a follower has to fetch if the entries that it needs are dropped
    * @param transferBytes what the followers that are catching up have to fetch, or have fetched
    * @param isSnapshotComing whether a snapshot is being taken, and the last one did not fail
+   * @param isSnapshotUnusable whether the current snapshot is known to be corrupt or missing
    */
   LogTrimmer(
       HostContext context,
@@ -61,13 +63,15 @@ public final class LogTrimmer implements GroupPart {
       long snapshotBytes,
       LongSupplier stateBytes,
       LongSupplier transferBytes,
-      BooleanSupplier isSnapshotComing) {
+      BooleanSupplier isSnapshotComing,
+      BooleanSupplier isSnapshotUnusable) {
     this.context = context;
     this.group = group;
     this.core = core;
     this.cleaner = cleaner;
     this.stateBytes = stateBytes;
     this.isSnapshotComing = isSnapshotComing;
+    this.isSnapshotUnusable = isSnapshotUnusable;
     this.catchUps = new CatchUps(context, group, core, budget);
     this.retention = new LogRetention(context.options, budget, sizes, catchUps, transferBytes);
     this.isTrimDue = retention.recover(context.storage, core.status(), snapshotBytes);
@@ -167,8 +171,11 @@ public final class LogTrimmer implements GroupPart {
     }
   }
 
+  /** Without a usable snapshot, the entries can be the only copy of the state on any disk. */
   private boolean mayTrim(Status status) {
-    return status.firstIndex() <= status.snapshotIndex() && !core.isRestoring();
+    return status.firstIndex() <= status.snapshotIndex()
+        && !core.isRestoring()
+        && !isSnapshotUnusable.getAsBoolean();
   }
 
   /** Near a full disk no trailing entries are kept: they may be all that fills it. */
