@@ -83,4 +83,61 @@ class WithdrawnReplicaTest {
 
     assertAllServe();
   }
+
+  /** Stops all members after 4 and 5 have replaced all voters but this one, which was down. */
+  private List<TestMember> replaceAllBut(TestMember behind) {
+    TestMember other = cluster.other(leader, behind);
+    cluster.crash(behind.id);
+    List<TestMember> added = List.of(cluster.join(4), cluster.join(5));
+    MembershipChange change =
+        ADD_FOURTH.addVoter(Member.of(5, "m5")).remove(leader.id).remove(other.id);
+    cluster.tickUntilDone(leader.node().forceMembershipChange(change));
+    cluster.tick(50);
+    cluster.all().forEach(each -> cluster.crash(each.id));
+    return added;
+  }
+
+  private void assertServes(TestMember member) {
+    cluster.tickUntil(() -> SleepingCluster.running(cluster).stream().allMatch(this::isFollowing));
+    cluster.tickUntilDone(cluster.leader().node().propose(command("later")));
+    cluster.tick(10);
+    assertThat(member.machine().commands()).containsExactly("answered", "later");
+  }
+
+  @Test
+  void aVoterThatHasMissedTheAdditionOfTheOthersAnswersThem() throws IOException {
+    TestMember behind = cluster.follower();
+    List<TestMember> added = replaceAllBut(behind);
+
+    cluster.start(behind.id);
+    for (TestMember member : added) {
+      startWithdrawn(member);
+    }
+
+    assertServes(behind);
+  }
+
+  @Test
+  void itResumesAfterAllVotersThatItKnowsWereReplaced() throws IOException {
+    TestMember away = cluster.follower();
+    List<TestMember> added = replaceAllBut(away);
+
+    added.forEach(member -> cluster.start(member.id));
+    startWithdrawn(away);
+
+    assertServes(away);
+  }
+
+  @Test
+  void allResumeIfOneKnowsNoneOfTheOthers() throws IOException {
+    TestMember away = cluster.follower();
+    List<TestMember> added = replaceAllBut(away);
+
+    startWithdrawn(away);
+    for (TestMember member : added) {
+      startWithdrawn(member);
+    }
+
+    assertServes(away);
+  }
 }

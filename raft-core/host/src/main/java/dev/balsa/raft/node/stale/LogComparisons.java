@@ -21,6 +21,7 @@ import dev.balsa.raft.node.sched.RequestGate;
 import dev.balsa.raft.node.sched.Task;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -138,7 +139,7 @@ public final class LogComparisons {
     // since.
     Membership named = context.directory.hasFinding() ? Membership.NONE : rules.latestMembers();
     peers.introduceVoters(id, named);
-    for (long host : rules.hostsToAsk()) {
+    for (long host : hostsToAsk(rules, comparison)) {
       if (peers.supportsLevel(host, WITHDRAWALS.level())
           || (WITHDRAWALS.isOn(named.featureLevel()) && named.isVoter(host))) {
         comparison.poll.ask(new MemberId(host, peers.reports().incarnation(host)));
@@ -157,6 +158,17 @@ public final class LogComparisons {
             id, RepairStatus.Phase.REPAIRING, prefix + "it compares its log with its peers'", null);
       }
     }
+  }
+
+  private Set<Long> hostsToAsk(ResumeRules rules, Comparison comparison) {
+    Set<Long> hosts = rules.hostsToAsk();
+    if (!rules.hasLeader() && comparison.rounds >= BLOCKED_AFTER) {
+      // All members that this log names may have been replaced since, by peers that it does not.
+      peers.reports().ids().stream()
+          .filter(id -> id != self.id() && !peers.addresses().containsKey(id))
+          .forEach(hosts::add);
+    }
+    return hosts;
   }
 
   private boolean isDue(ResumeRules rules, Comparison comparison) {
@@ -253,11 +265,11 @@ public final class LogComparisons {
   }
 
   /**
-   * A voter that has yet to get its first entry knows only its contacts, but all need its answer.
+   * A replica answers a host that it does not know, too. It may have missed the entry that added
+   * that host, which then cannot resume without this log.
    */
   private boolean mayAnswer(long host, @Nullable PeerGroup group) {
-    return peers.addresses().containsKey(host)
-        || (group != null && group.status().last().index() == 0);
+    return group != null || peers.addresses().containsKey(host);
   }
 
   private void send(long group, MemberId to, RequestId id, boolean isAnswer, LogSummary log) {
