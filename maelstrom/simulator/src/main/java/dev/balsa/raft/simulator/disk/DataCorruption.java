@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -90,10 +91,36 @@ public final class DataCorruption {
     }
     DiskContents found =
         DiskContents.read(disk.files().copy(), owner.observed(), this::wasNeverDurable);
+    if (found != null && !disk.isDoubtful()) {
+      found = withCoveredEntries(found, acknowledged);
+    }
     boolean isIntact = found != null && found.isIntact() && !disk.isDoubtful();
     isPending &= !isIntact;
     mayBeTorn &= !isIntact;
     return found;
+  }
+
+  /**
+   * A start drops a corrupt entry that an intact snapshot covers. Until that start, the entry is
+   * still corrupt on the disk, and must not count as a copy when the snapshot is corrupted too.
+   */
+  private DiskContents withCoveredEntries(DiskContents found, MemberLog acknowledged) {
+    List<EntryId> dropped =
+        corrupted.stream()
+            .filter(id -> id.index() >= acknowledged.firstIndex())
+            .filter(id -> id.index() < found.log().firstIndex())
+            .toList();
+    if (dropped.isEmpty()) {
+      return found;
+    }
+    boolean isSameLog =
+        acknowledged.lastIndex() == found.log().lastIndex()
+            && acknowledged.snapshot().equals(found.log().snapshot());
+    return new DiskContents(
+        isSameLog ? acknowledged : found.log(),
+        Stream.concat(dropped.stream(), found.corrupt().stream()).toList(),
+        found.unfinished(),
+        found.hasSnapshot());
   }
 
   /** A last batch with corrupt data and a corrupt trailer looks like a torn write. */

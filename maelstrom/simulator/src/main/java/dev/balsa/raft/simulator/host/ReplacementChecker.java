@@ -38,6 +38,9 @@ public final class ReplacementChecker {
   /** The true time at which a core last received a message from a peer. */
   private final Map<Link, Long> received = new LinkedHashMap<>();
 
+  /** The same for an answer to a query, which the host takes itself, also for a sleeping group. */
+  private final Map<Link, Long> answered = new LinkedHashMap<>();
+
   private final Map<Link, Long> silenceEnded = new LinkedHashMap<>();
 
   ReplacementChecker(Cluster<?> cluster) {
@@ -59,6 +62,13 @@ public final class ReplacementChecker {
         silenceEnded.put(link, cluster.scheduler().now());
       }
       received.put(link, cluster.scheduler().now());
+    }
+  }
+
+  /** This host has received a peer's answer to a query of this group. */
+  public void onAnswer(long host, long group, long from) {
+    if (cluster.has(Feature.REPLACE_AFTER)) {
+      answered.put(new Link(group, from, host), cluster.scheduler().now());
     }
   }
 
@@ -89,8 +99,7 @@ public final class ReplacementChecker {
             && before.members().stream().allMatch(each -> next.contains(each.id())),
         what + ", which is not one voter's swap with a learner");
     requireSilent(new Link(group, replaced.get(0), leader), what);
-    LongPredicate answers =
-        id -> id == leader || silenceNanos(new Link(group, id, leader)) < limitNanos();
+    LongPredicate answers = id -> id == leader || answers(new Link(group, id, leader));
     require(
         Quorums.isQuorum(next, answers.and(before::isVoter)),
         what + ", in which the voters that answer are no quorum without the spare");
@@ -155,6 +164,11 @@ public final class ReplacementChecker {
             && (isSilent(link) || silenceEnded.getOrDefault(link, Long.MIN_VALUE) > since),
         "%s, although m%s answered %s ms ago"
             .formatted(what, link.from(), silenceNanos(link) / 1_000_000));
+  }
+
+  private boolean answers(Link link) {
+    long answeredAgo = cluster.scheduler().now() - answered.getOrDefault(link, 0L);
+    return Math.min(silenceNanos(link), answeredAgo) < limitNanos();
   }
 
   /** The leader's clock may run fast, by less than a quarter. */

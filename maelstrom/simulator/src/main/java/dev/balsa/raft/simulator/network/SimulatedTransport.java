@@ -245,6 +245,9 @@ public final class SimulatedTransport implements Transport {
     if (envelope.message() instanceof MemberQuery notice && notice.topic() == RESUMED_TOPIC) {
       met.remove(notice.route().from().incarnation());
     }
+    if (envelope.message() instanceof MemberQuery query && query.isAnswer()) {
+      owner.onAnswer(envelope.group(), query.from());
+    }
     listener.onMessage(envelope.group(), envelope.message());
   }
 

@@ -34,6 +34,9 @@ public interface TransportOwner extends MachineOwner {
   /** The member's host sends this. */
   default void onSend(long group, Message message) {}
 
+  /** The member's host receives this peer's answer to a query. */
+  default void onAnswer(long group, long from) {}
+
   /**
    * A peer lets this member in.
    *

@@ -57,6 +57,8 @@ public final class HostedMachines {
 
   final LongFunction<FailingCommands> failingCommands;
 
+  private final Map<Long, Integer> deletions = new TreeMap<>();
+
   /** {@code failingCommands} is by group. */
   public HostedMachines(LongFunction<FailingCommands> failingCommands) {
     this.failingCommands = failingCommands;
@@ -72,6 +74,15 @@ public final class HostedMachines {
   public boolean wasInterrupted(long group) {
     ObservedStateMachine<?> machine = byGroup.get(group);
     return machine != null && machine.wasInterrupted;
+  }
+
+  /** How often this host has deleted its replica of this group, in any run. */
+  public int deletionsOf(long group) {
+    return deletions.getOrDefault(group, 0);
+  }
+
+  public void onDeleted(long group) {
+    deletions.merge(group, 1, Integer::sum);
   }
 
   public void onCrashed() {

@@ -173,6 +173,7 @@ final class ShardProgram<C, R, M extends TypedMachine<C, R>> extends Program {
         if (server.deleted != null && !server.deleted.contains(shard)) {
           world.note("deleted", id(), "its replica of shard " + shard);
           server.databases.forget(shard);
+          server.hosted().onDeleted(shard);
           world.placements.onReplicaDeleted(shard, id());
           if (!world.placements.doomed.contains(shard)) {
             if (world.deletions(shard).onDeleted(id())) {
