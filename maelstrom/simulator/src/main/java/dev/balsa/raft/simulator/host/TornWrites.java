@@ -6,6 +6,7 @@ import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.raft.simulator.check.NodeView;
 import dev.balsa.raft.simulator.check.Quorums;
@@ -135,6 +136,10 @@ public record TornWrites(Cluster<?> cluster) {
     if (canElect(group, healed)) {
       return false;
     }
+    if (healed.keySet().stream().anyMatch(id -> isResuming(group, id))
+        && healed.values().stream().noneMatch(replica -> hasLongestLog(group, replica))) {
+      return true;
+    }
     // A stale directory is as good as absent. One that has only discarded its last write answers.
     Map<Long, NodeView> present = new TreeMap<>(healed);
     present.keySet().removeIf(id -> isWithdrawn(group, id) && !hasDiscardedWrite(group, id));
@@ -169,10 +174,19 @@ public record TornWrites(Cluster<?> cluster) {
     Membership members = candidate.membership();
     Map<Long, NodeView> supporters = new TreeMap<>(voting);
     supporters.values().removeIf(peer -> !candidate.lastId().isAtLeast(peer.lastId()));
+    if (!hasLongestLog(group, candidate)) {
+      // Such a replica may have forgotten entries, so it votes only for the longest log.
+      supporters.keySet().removeIf(id -> isResuming(group, id));
+    }
     // An emptied founder goes by the first configuration, but abstains.
     return candidate.firstTorn() == null
         && candidate.lastIndex() > 0
         && Quorums.isQuorum(members, id -> isAmong(group, members.member(id), supporters));
+  }
+
+  private boolean hasLongestLog(long group, NodeView replica) {
+    return replicasOf(group, any -> true).values().stream()
+        .allMatch(peer -> replica.lastId().isAtLeast(peer.lastId()));
   }
 
   /** A host that has lost its directory is another member. */
@@ -183,6 +197,13 @@ public record TornWrites(Cluster<?> cluster) {
 
   private boolean hasDiscardedWrite(long group, long id) {
     return isWithdrawn(group, id) && cluster.member(id).disk().volume().wasReordered();
+  }
+
+  /** Whether a replica that is not withdrawn has yet to commit an entry since it was. */
+  private boolean isResuming(long group, long id) {
+    return cluster.member(id).disk().volume().wasReordered()
+        && node(group, id).repairs().stream()
+            .anyMatch(each -> each.group() == group && each.kind() == RepairStatus.Kind.STATE);
   }
 
   private boolean isWithdrawn(long group, long id) {

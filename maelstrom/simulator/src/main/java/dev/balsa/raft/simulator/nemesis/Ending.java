@@ -184,7 +184,9 @@ public final class Ending<R> {
     }
     probes.forEach(probe -> probe.done = true);
     long elections = world.checkers().terms().highest() - term;
-    if (elections > LIVENESS_TERMS) {
+    // Without PreVote, each election timeout of the wait for a learner can use up a term.
+    boolean campaignsMeanwhile = awaitsLearner && !world.options().preVote();
+    if (elections > LIVENESS_TERMS + (campaignsMeanwhile ? LEARNER_TIMEOUTS : 0)) {
       world.violated(
           Property.BOUNDED_TERMS, who + " used up " + elections + " terms before it served");
     }

@@ -23,6 +23,7 @@ class RareSchedulesTest {
     "a covered entry is corrupt before its snapshot is, repair, 31242893307017, 60",
     "a learner does not know the withdrawn voter that asks it, torn-churn, 31242893305654, 60",
     "a withdrawn voter knows none of the other voters, torn-churn, 31242893308780, 60",
+    "a candidate without PreVote waits for a learner, torn-churn, 7000434, 60",
     "the spare of a sleeping catalog answers only queries, dead-host-drills, 31242893306497, 30",
     "a host that promised a skip gets a new replica, mixed, 31242893313349, 30",
     "a busy apply worker never rests, slow-links, 25035291438768, 40",
