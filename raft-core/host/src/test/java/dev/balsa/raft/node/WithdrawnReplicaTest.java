@@ -140,4 +140,26 @@ class WithdrawnReplicaTest {
 
     assertServes(away);
   }
+
+  @Test
+  void aSecondFoundingOfRemovedHostsDoesNotBlockIt() throws IOException {
+    List<TestMember> removed = cluster.all().stream().filter(each -> each != leader).toList();
+    cluster.join(4);
+    MembershipChange change = ADD_FOURTH.remove(removed.get(0).id).remove(removed.get(1).id);
+    cluster.tickUntilDone(leader.node().forceMembershipChange(change));
+    cluster.tick(50);
+    cluster.all().forEach(each -> cluster.crash(each.id));
+    for (TestMember member : removed) {
+      member.disk = TestCluster.disk(member.id, member.id * 100 + 1);
+      cluster.start(member.id);
+    }
+    cluster.tick(200);
+    startWithdrawn(leader);
+    cluster.tick(200);
+
+    removed.forEach(each -> cluster.crash(each.id));
+    cluster.start(4);
+
+    assertServes(leader);
+  }
 }

@@ -36,7 +36,6 @@ import org.slf4j.LoggerFactory;
 @NullMarked
 final class SnapshotRepair {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
-  private static final Runnable NOTHING = () -> {};
 
   /** The pause after a read error, in election timeouts. Each attempt logs a warning. */
   private static final int RETRY_TIMEOUTS = 10;
@@ -92,7 +91,7 @@ final class SnapshotRepair {
       isRecheckDue |= readsAll;
       return;
     }
-    beginCheck(current.id(), readsAll, NOTHING);
+    beginCheck(current.id(), readsAll, () -> {});
   }
 
   /**
@@ -122,7 +121,7 @@ final class SnapshotRepair {
     try {
       SnapshotStore store = context.storage.snapshots();
       found = SnapshotCheck.problemOf(store, group.id(), id, readsAll);
-      next = found == null ? ifIntact : NOTHING;
+      next = found == null ? ifIntact : () -> {};
       if (found != null) {
         store.setAside(group.id(), id);
       }

@@ -163,7 +163,7 @@ public final class LogComparisons {
   private Set<Long> hostsToAsk(ResumeRules rules, Comparison comparison) {
     Set<Long> hosts = rules.hostsToAsk();
     if (!rules.hasLeader() && comparison.rounds >= BLOCKED_AFTER) {
-      // All members that this log names may have been replaced since, by peers that it does not.
+      // Peers that this log does not name may have replaced all its members.
       peers.reports().ids().stream()
           .filter(id -> id != self.id() && !peers.addresses().containsKey(id))
           .forEach(hosts::add);
@@ -242,7 +242,10 @@ public final class LogComparisons {
     PeerGroup group = groups.find(id);
     Comparison comparison = open.get(id);
     if (message.isAnswer()) {
-      if (group != null && comparison != null && comparison.poll.id.equals(message.request())) {
+      if (group != null
+          && comparison != null
+          && comparison.poll.id.equals(message.request())
+          && !isForeign(peer, comparison.own)) {
         comparison.poll.record(
             message.from(),
             new ResumeRules.Pair(peer, LogSummary.of(context, group.status(), peer)));
@@ -262,6 +265,18 @@ public final class LogComparisons {
       }
       context.transport.flush();
     }
+  }
+
+  /**
+   * Removed hosts that start on empty disks can found a second group. Their logs say nothing about
+   * this one, and would block it as another history.
+   */
+  private boolean isForeign(LogSummary peer, LogSummary own) {
+    return !peers.addresses().containsKey(peer.host().id())
+        && !peer.founding().isNone()
+        && !own.founding().isNone()
+        && !peer.founding().equals(own.founding())
+        && !peer.founding().supersedes(own.founding());
   }
 
   /**
