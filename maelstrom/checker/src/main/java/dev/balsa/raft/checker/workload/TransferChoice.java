@@ -26,7 +26,9 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class TransferChoice {
-  /** The search gives up once it has looked at transfers this often, after about a second. */
+  /**
+   * No attempt begins once the search has looked at transfers this often, about a second's work.
+   */
   private static final long MAX_STEPS = 100_000_000;
 
   /** The first attempt's limit. Most searches among a hundred transfers need fewer steps. */
@@ -102,15 +104,20 @@ final class TransferChoice {
     Random random = new Random(1);
     Answer answer = Answer.UNKNOWN;
     for (long spent = 0; answer == Answer.UNKNOWN && spent < MAX_STEPS; ) {
-      long limit = FIRST_STEPS + spent / 8;
-      answer = new TransferChoice(accounts, order, changes).search(limit);
-      spent += limit;
+      TransferChoice attempt = new TransferChoice(accounts, order, changes);
+      answer = attempt.search(FIRST_STEPS + spent / 8);
+      spent += attempt.steps;
       Collections.shuffle(order, random);
     }
     return answer;
   }
 
-  private Answer search(long maxSteps) {
+  private Answer search(long limit) {
+    if (!route()) {
+      return Answer.NO;
+    }
+    // The first flow is always completed. A history whose flow is costly gets as much again.
+    long maxSteps = 2 * steps + limit;
     Deque<Edge> fixed = new ArrayDeque<>();
     while (steps < maxSteps) {
       if (route()) {
