@@ -184,8 +184,13 @@ public record TornWrites(Cluster<?> cluster) {
         && Quorums.isQuorum(members, id -> isAmong(group, members.member(id), supporters));
   }
 
+  /** Only the voters' logs count, unless the replica has no committed configuration. */
   private boolean hasLongestLog(long group, NodeView replica) {
-    return replicasOf(group, any -> true).values().stream()
+    Membership members = replica.membership();
+    boolean isSettled = !members.members().isEmpty() && members.id().index() <= replica.commit();
+    return replicasOf(group, machine -> !isSettled || members.isVoter(machine.id()))
+        .values()
+        .stream()
         .allMatch(peer -> replica.lastId().isAtLeast(peer.lastId()));
   }
 
@@ -199,9 +204,10 @@ public record TornWrites(Cluster<?> cluster) {
     return isWithdrawn(group, id) && cluster.member(id).disk().volume().wasReordered();
   }
 
-  /** Whether a replica that is not withdrawn has yet to commit an entry since it was. */
+  /** Whether a replica has resumed after a discarded write, and has yet to catch up. */
   private boolean isResuming(long group, long id) {
     return cluster.member(id).disk().volume().wasReordered()
+        && !isWithdrawn(group, id)
         && node(group, id).repairs().stream()
             .anyMatch(each -> each.group() == group && each.kind() == RepairStatus.Kind.STATE);
   }

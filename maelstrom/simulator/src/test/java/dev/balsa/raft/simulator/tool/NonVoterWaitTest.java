@@ -16,11 +16,11 @@ class NonVoterWaitTest {
   /**
    * In the first seed, members 2 and 3 discard a write and miss the removal of member 5, which is
    * then shut down. The removal of member 8 is uncommitted, and needs one of the two. In the
-   * second, two members discard a write before they know that the removal of member 21 is
-   * committed. In the third, learner 11 is down until the end.
+   * second, member 2 discards a write and needs the logs of former members. In the third, learner
+   * 11 is down until the end.
    */
   @ParameterizedTest
-  @ValueSource(longs = {25035291431529L, 25035291444414L, 25035291445558L})
+  @ValueSource(longs = {25035291431529L, 7000347L, 25035291445558L})
   void aWaitForANonVoterIsCountedAsAnExemption(long seed) {
     Profile profile = Profile.named("torn-churn");
     Subject subject = new Subject(profile, seed, Duration.ofSeconds(60), null);
