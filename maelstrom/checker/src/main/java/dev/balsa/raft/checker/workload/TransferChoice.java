@@ -9,7 +9,6 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
-import java.util.Random;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -100,16 +99,24 @@ final class TransferChoice {
       return Answer.UNKNOWN; // An excess could overflow.
     }
     List<BankCheck.Input> order = new ArrayList<>(transfers);
-    // A fixed seed, so that a history always gets the same verdict.
-    Random random = new Random(1);
     Answer answer = Answer.UNKNOWN;
     for (long spent = 0; answer == Answer.UNKNOWN && spent < MAX_STEPS; ) {
       TransferChoice attempt = new TransferChoice(accounts, order, changes);
       answer = attempt.search(FIRST_STEPS + spent / 8);
       spent += attempt.steps;
-      Collections.shuffle(order, random);
+      shuffle(order, spent);
     }
     return answer;
+  }
+
+  /** A Fisher-Yates shuffle that depends on the seed alone, so that a verdict always repeats. */
+  private static void shuffle(List<BankCheck.Input> order, long seed) {
+    long state = seed;
+    for (int i = order.size() - 1; i > 0; i--) {
+      // Knuth's linear congruential generator from MMIX. Its high bits are the best.
+      state = state * 6364136223846793005L + 1442695040888963407L;
+      Collections.swap(order, i, (int) ((state >>> 33) % (i + 1)));
+    }
   }
 
   private Answer search(long limit) {
