@@ -14,7 +14,6 @@ import org.junit.jupiter.api.Timeout;
 class HttpCommandTest {
   @Test
   @Tag("e2e")
-  @Tag("extended")
   void bothProtocolsServeCommandsAndQueries() {
     StringWriter out = new StringWriter();
     PrintWriter writer = new PrintWriter(out);
