@@ -4,10 +4,12 @@ package dev.balsa.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.health.HealthAccess;
+import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.simulator.kit.TestMachine;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -32,8 +34,19 @@ class SqlEngineTest {
   @CsvSource({"false, SQLite 3.53.4", "true, H2 2.3.232"})
   void aMemberReportsItsEngine(boolean isH2, String engine) {
     SqlDatabase database = isH2 ? SqlDatabase.h2() : SqlDatabase.sqlite();
-    try (var test = TestMachine.start(Codec.STRING, () -> new Empty(database))) {
+    try (CapturedLog log = new CapturedLog();
+        var test = TestMachine.start(Codec.STRING, () -> new Empty(database))) {
       assertThat(HealthAccess.notesOf(test.node()).engine()).as(CHANGED).isEqualTo(engine);
+      assertThat(log.text()).as(CHANGED).doesNotContain("change-the-sql-engine");
+    }
+  }
+
+  @Test
+  void aSqliteThatConvertsDifferentlyIsNamedOnce() {
+    try (CapturedLog log = new CapturedLog()) {
+      SqlEngine.checkConversion("SQLite 3.51.3", "3.3");
+      SqlEngine.checkConversion("SQLite 3.51.3", "3.3");
+      assertThat(log.lines("SQLite 3.51.3", "text 3.3,", "change-the-sql-engine")).hasSize(1);
     }
   }
 
