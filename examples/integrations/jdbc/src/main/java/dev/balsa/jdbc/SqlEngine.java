@@ -35,7 +35,7 @@ final class SqlEngine {
    * Warns once of a SQLite that is known to store other rows than the current one. The status
    * compares the members' versions too, but only when it is asked, and without older releases.
    */
-  static void checkConversion(String engine, String text) {
+  private static void checkConversion(String engine, String text) {
     if (!text.equals(EXPECTED_TEXT) && WARNED.add(engine)) {
       LOG.warn(
           "{} turns 1.1 * 3 into the text {}, and SQLite 3.53 into {}. That is harmless if all members run {}, so pin the driver's version. Before you change it, see docs/4-operate/upgrades.md#change-the-sql-engine",

@@ -7,6 +7,9 @@ import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.simulator.kit.TestMachine;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Test;
@@ -41,11 +44,28 @@ class SqlEngineTest {
     }
   }
 
+  /** A connection that gives the version and the conversion of SQLite 3.51.3. */
+  private static Connection olderSqlite() throws SQLException {
+    Connection real = DriverManager.getConnection("jdbc:sqlite::memory:");
+    InvocationHandler handler =
+        (proxy, method, arguments) ->
+            method.getName().equals("prepareStatement")
+                ? real.prepareStatement(
+                    ((String) arguments[0])
+                        .replace("sqlite_version()", "'3.51.3'")
+                        .replace("1.1 * 3", "3.3"))
+                : method.invoke(real, arguments);
+    return (Connection)
+        Proxy.newProxyInstance(
+            SqlEngineTest.class.getClassLoader(), new Class<?>[] {Connection.class}, handler);
+  }
+
   @Test
-  void aSqliteThatConvertsDifferentlyIsNamedOnce() {
-    try (CapturedLog log = new CapturedLog()) {
-      SqlEngine.checkConversion("SQLite 3.51.3", "3.3");
-      SqlEngine.checkConversion("SQLite 3.51.3", "3.3");
+  void aSqliteThatConvertsDifferentlyIsNamedOnce() throws SQLException {
+    try (CapturedLog log = new CapturedLog();
+        Sql sql = new Sql(olderSqlite())) {
+      assertThat(SqlEngine.identify(SqlDatabase.sqlite(), sql)).isEqualTo("SQLite 3.51.3");
+      SqlEngine.identify(SqlDatabase.sqlite(), sql);
       assertThat(log.lines("SQLite 3.51.3", "text 3.3,", "change-the-sql-engine")).hasSize(1);
     }
   }
