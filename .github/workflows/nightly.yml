@@ -11,7 +11,7 @@ permissions:
 jobs:
   seeds:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
         with:
@@ -23,7 +23,8 @@ jobs:
           distribution: temurin
           java-version: 17
           cache: maven
-      - run: .ci/seeds 60
+      # A fifth goes to mixed releases, and the longest profile needs a search of an hour.
+      - run: .ci/seeds 75
       - name: Keep the last events of the failed seeds
         if: failure()
         uses: actions/upload-artifact@v4
