@@ -106,7 +106,7 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
    * application version is raised to {@code version}. This machine's code then needs no {@link
    * Versioned#version} checks there. Queries and reports always run this machine's code. Call it
    * once, in the constructor of a {@code JdbcMachine} or {@code RocksMachine}; see
-   * docs/3-build/versions.md.
+   * docs/5-reference/source-copies.md.
    *
    * <p>This machine then supports at least {@code version}, and a new group is raised before its
    * first command. Until the raise, a command that the copy cannot decode is rejected with {@code
