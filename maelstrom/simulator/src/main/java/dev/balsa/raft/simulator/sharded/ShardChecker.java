@@ -128,7 +128,7 @@ final class ShardChecker<S, I, R> {
    * entries that it lacks are given up: the others must take effect as they did before.
    */
   void onRecovering(long host, MemberLog kept, long commit, Founding next) {
-    long shared = commit;
+    long shared = isRestored ? lastBeforeFork(kept, commit) : commit;
     while (shared < kept.lastIndex() && isInHistory(kept.entry(shared + 1))) {
       shared++;
     }
@@ -140,6 +140,20 @@ final class ShardChecker<S, I, R> {
         call.possibleAttempts++;
       }
     }
+  }
+
+  /**
+   * A majority on older disks can commit commands at indexes where this log has committed only
+   * no-ops and configurations. No machine sees those, so the fork has not shown in {@link #log}.
+   */
+  private long lastBeforeFork(MemberLog kept, long commit) {
+    long last = Math.min(commit, kept.lastIndex());
+    for (long index = Math.max(keptIndex + 1, kept.firstIndex()); index <= last; index++) {
+      if (kept.entry(index).type() != EntryType.NORMAL && log.containsKey(index)) {
+        return index - 1;
+      }
+    }
+    return commit;
   }
 
   private boolean isInHistory(Entry entry) {
