@@ -79,7 +79,7 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <!-- The number of the preview that this source becomes; see "Releasing" in CONTRIBUTING.md. The scripts read this line. -->
-    <balsa.preview>14</balsa.preview>
+    <balsa.preview>15</balsa.preview>
     <!-- Set by the three parts of raft-core, so that a new commit does not change their jars and compile them again. -->
     <release.record.skip>false</release.record.skip>
 

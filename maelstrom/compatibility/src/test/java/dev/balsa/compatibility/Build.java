@@ -31,6 +31,7 @@ enum Build {
   RELEASE_310E9850("310e985", 8),
   RELEASE_16D01CFD("16d01cf", 8),
   RELEASE_FFD1AF3B("ffd1af3", 8),
+  RELEASE_327828EA("327828e", 8),
 
   /** The working tree, in processes that a test can kill. */
   CURRENT("", RaftHost.supportedFeatureLevel()),

@@ -12,7 +12,7 @@ import java.util.List;
 
 /**
  * Two members of a generated service whose code carries frozen copies of its two earlier versions,
- * made by the release's {@code Releases.java}. The code supports version 3, and the group is at
+ * made by {@code Releases.java} of ffd1af3b. The code supports version 3, and the group is at
  * version 2.
  *
  * <p>Version N multiplies each restocked quantity by N, so an answer shows which code has run.
@@ -26,7 +26,8 @@ final class FrozenScenario implements Scenario {
   private final Answers answers;
 
   FrozenScenario(Build release, Path home, List<String> addresses) throws IOException {
-    project = new GeneratedProject(release, home);
+    // Projects that later releases generate have a kept release instead.
+    project = new GeneratedProject(Build.RELEASE_FFD1AF3B, release, home);
     members = ServiceMember.cluster(home, addresses);
     first = members.get(0);
     answers = new Answers(home.resolve("answers.txt"));

@@ -19,10 +19,17 @@ final class GeneratedProject {
   private static final String TEMPLATES = "examples/archetype/sqlite/src/test/";
   private static final String SCHEMA = "db/migration/V1__tables.sql";
 
+  private final Build generator;
   private final Build release;
   private final Path folder;
 
   GeneratedProject(Build release, Path home) {
+    this(release, release, home);
+  }
+
+  /** A project that an earlier release has generated. */
+  GeneratedProject(Build generator, Build release, Path home) {
+    this.generator = generator;
     this.release = release;
     folder = home.resolve(GeneratedServer.PROJECT);
   }
@@ -41,7 +48,7 @@ final class GeneratedProject {
 
   void copyTemplate(String name, Path file) throws IOException {
     Files.createDirectories(file.getParent());
-    String template = release.commit() + ":" + TEMPLATES + name;
+    String template = generator.commit() + ":" + TEMPLATES + name;
     Process git = new ProcessBuilder("git", "show", template).redirectOutput(file.toFile()).start();
     assertThat(git.onExit().join().exitValue()).as("git show %s", template).isZero();
   }
