@@ -216,7 +216,7 @@ class NewGroupLevelTest {
     try (CapturedLog log = new CapturedLog()) {
       upgradeFrom(1, 1, 1, 2, 3);
       assertThat(log.text())
-          .contains("runs at feature level 1, below level 8, and so lacks exact expiry")
+          .contains("runs at feature level 1, below level 9, and so lacks exact expiry")
           .contains("lease reads, recorded group settings")
           .doesNotContain("group deletion");
     }
@@ -228,7 +228,7 @@ class NewGroupLevelTest {
       upgradeFrom(2, 1, 1, 2, 3);
       assertThat(log.text())
           .contains(
-              "level 2, below level 8, and so lacks recorded group settings",
+              "level 2, below level 9, and so lacks recorded group settings",
               "skipping an entry, migrations");
     }
   }

@@ -60,7 +60,7 @@ class CorruptShardDrillsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"false, 8", "true, 8", "true, 4"}) // level 4 does not record where a recovery ends
+  @CsvSource({"false, 9", "true, 9", "true, 4"}) // level 4 does not record where a recovery ends
   void aShardKeepsTheEntriesBeforeTheCorruptOne(boolean isOnAllThree, int level) {
     hosts.featureLevel = level;
     createShard();

@@ -10,7 +10,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class HostSettings {
   /** The highest feature level that this release supports. */
-  public static final int FEATURE_LEVEL = 8;
+  public static final int FEATURE_LEVEL = 9;
 
   /** With less, entries that were just written would have to be read back to be applied. */
   private static final long MIN_CACHE_SHARE = 16 << 10;
