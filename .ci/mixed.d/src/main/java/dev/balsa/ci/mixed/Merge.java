@@ -7,6 +7,7 @@ import static org.objectweb.asm.ClassReader.SKIP_DEBUG;
 import static org.objectweb.asm.Opcodes.ALOAD;
 import static org.objectweb.asm.Opcodes.ASM9;
 import static org.objectweb.asm.Opcodes.ASTORE;
+import static org.objectweb.asm.Opcodes.IRETURN;
 
 import java.io.IOException;
 import java.net.URL;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.NullMarked;
 import org.objectweb.asm.commons.ClassRemapper;
 import org.objectweb.asm.commons.Remapper;
 import org.objectweb.asm.tree.ClassNode;
+import org.objectweb.asm.tree.InsnList;
 import org.objectweb.asm.tree.MethodNode;
 
 /**
@@ -34,6 +36,8 @@ import org.objectweb.asm.tree.MethodNode;
 @NullMarked
 public final class Merge {
   private static final String MACHINE = "dev/balsa/raft/simulator/host/Machine";
+  private static final String HOST = "dev/balsa/raft/node/RaftHost";
+  private static final String SETTINGS = "dev/balsa/raft/node/context/HostSettings";
   private static final ClassLoader NEW = ClassLoader.getSystemClassLoader();
 
   private final ClassLoader old;
@@ -128,12 +132,33 @@ public final class Merge {
       }
       if (obstacles.isEmpty()) {
         new ClassMerger(before, now, old, NEW).merge();
+        if (name.equals(HOST)) {
+          limitFeatureLevel(now);
+        }
         write(now);
         merged++;
       }
     }
     System.out.println(merged + " classes have the code of both releases");
     return isComplete;
+  }
+
+  /** The simulator limits every host to the level that this method of RaftHost returns. */
+  private void limitFeatureLevel(ClassNode host) {
+    MethodNode method = requireNonNull(Bytecode.method(host, "supportedFeatureLevel", "()I"));
+    method.instructions = new InsnList();
+    method.visitLdcInsn(featureLevel(old));
+    method.visitLdcInsn(featureLevel(NEW));
+    ClassMerger.callReleases(method, "newestLevel", "(II)I");
+    method.visitInsn(IRETURN);
+  }
+
+  private static Object featureLevel(ClassLoader release) {
+    return requireNonNull(Bytecode.read(release, SETTINGS, SKIP_DEBUG)).fields.stream()
+        .filter(field -> field.name.equals("FEATURE_LEVEL"))
+        .findAny()
+        .orElseThrow()
+        .value;
   }
 
   /** Patches the bytecode, so that the published simulator needs no switch for this tool. */

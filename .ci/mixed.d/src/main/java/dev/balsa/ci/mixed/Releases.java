@@ -7,7 +7,6 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -37,14 +36,20 @@ public final class Releases {
   private static final Map<Machine, Start> latestStarts = new HashMap<>();
   private static final Deque<Boolean> callers = new ArrayDeque<>();
   private static boolean isOld;
-  private static Consumer<Machine> beforeOldAction = machine -> {};
 
   private Releases() {}
 
-  /** Forgets the previous seed. The listener gets the machine before each old action. */
-  public static void beginSeed(Consumer<Machine> listener) {
+  /** Forgets the previous seed. */
+  public static void beginSeed() {
     latestStarts.clear();
-    beforeOldAction = listener;
+  }
+
+  /**
+   * The newest feature level of the simulation, given each release's own. Any start may draw the
+   * old release, so no group may rise above that one's level.
+   */
+  public static int newestLevel(int old, int now) {
+    return MODE.equals("new") ? now : old;
   }
 
   /** The ids of the machines whose latest process in this seed was of the old release. */
@@ -59,11 +64,7 @@ public final class Releases {
   /** Wraps each action that {@link Machine#run} gets, so that it runs as the process's release. */
   public static Runnable inProcess(Machine machine, Runnable action) {
     return () -> {
-      boolean runsOld = startOf(machine).isOld();
-      if (runsOld) {
-        beforeOldAction.accept(machine);
-      }
-      enter(runsOld);
+      enter(startOf(machine).isOld());
       try {
         action.run();
       } finally {

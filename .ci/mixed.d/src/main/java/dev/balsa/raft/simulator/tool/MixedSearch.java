@@ -1,20 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.tool;
 
-import dev.balsa.ci.mixed.Exemption;
-import dev.balsa.ci.mixed.OldProcesses;
 import dev.balsa.ci.mixed.Releases;
 import dev.balsa.raft.simulator.Profile;
 import dev.balsa.raft.simulator.SeedResult;
 import java.io.PrintWriter;
-import java.lang.reflect.RecordComponent;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -62,10 +56,9 @@ public final class MixedSearch implements Callable<Integer> {
   /** Empty if all profiles share the time. */
   private List<Profile> inTurn = List.of();
 
-  /** Those that ran both releases, and were neither vacuous nor ended by an exemption. */
+  /** Those that ran both releases, and were not vacuous. */
   private long conclusiveSeeds;
 
-  private long exemptedSeeds;
   private boolean hasFailed;
 
   private MixedSearch(long rotation) {
@@ -89,7 +82,6 @@ public final class MixedSearch implements Callable<Integer> {
     TimedSearch search =
         new TimedSearch(
             out, this::run, seed -> profile(seed).name(), this::replay, shares::onEnded);
-    Stream.of(Exemption.values()).forEach(each -> search.addExcuse(each.toString(), each.total()));
     boolean hasPassed =
         search.run(
             firstSeed,
@@ -131,8 +123,7 @@ public final class MixedSearch implements Callable<Integer> {
   }
 
   private SeedResult run(long seed) {
-    OldProcesses old = new OldProcesses();
-    Releases.beginSeed(old::observe);
+    Releases.beginSeed();
     long oldStarts = Releases.OLD.starts;
     long newStarts = Releases.NEW.starts;
     Subject subject = subject(seed);
@@ -143,40 +134,11 @@ public final class MixedSearch implements Callable<Integer> {
     }
     if (result.violation() == null) {
       conclusiveSeeds += ranBoth && !result.isVacuous() ? 1 : 0;
-      return result;
-    }
-    Exemption exemption = Exemption.of(result.violation(), RELEASE, old).orElse(null);
-    if (exemption == null) {
+    } else {
       hasFailed = true;
       out.println("at the end of seed " + seed + ", these were old: " + Releases.oldMachines());
-      return result;
     }
-    exemptedSeeds++;
-    out.printf("exempted %s, seed %s: %s%n", subject.profile().name(), seed, exemption);
-    return excused(result, exemption);
-  }
-
-  /** A copy with the exemption's mark in place of the violation. */
-  private static SeedResult excused(SeedResult result, Exemption exemption) {
-    SortedSet<String> marks = new TreeSet<>(result.marks());
-    marks.add(exemption.mark());
-    RecordComponent[] components = SeedResult.class.getRecordComponents();
-    Class<?>[] types = new Class<?>[components.length];
-    Object[] values = new Object[components.length];
-    try {
-      for (int i = 0; i < components.length; i++) {
-        types[i] = components[i].getType();
-        values[i] =
-            switch (components[i].getName()) {
-              case "violation" -> null;
-              case "marks" -> marks;
-              default -> components[i].getAccessor().invoke(result);
-            };
-      }
-      return SeedResult.class.getConstructor(types).newInstance(values);
-    } catch (ReflectiveOperationException e) {
-      throw new LinkageError("cannot copy a SeedResult", e);
-    }
+    return result;
   }
 
   private String replay(long seed) {
@@ -190,15 +152,14 @@ public final class MixedSearch implements Callable<Integer> {
   private boolean reportReleases() {
     out.printf(
         "starts: old %s, new %s; calls of methods that differ: old %s, new %s;"
-            + " seeds that passed with both releases %s, that an exemption ended %s%n",
+            + " seeds that passed with both releases %s%n",
         Releases.OLD.starts,
         Releases.NEW.starts,
         Releases.OLD.calls,
         Releases.NEW.calls,
-        conclusiveSeeds,
-        exemptedSeeds);
+        conclusiveSeeds);
     if (lacksEvidence()) {
-      out.println("FAILED: each seed ran one release, was vacuous or was exempted; run more seeds");
+      out.println("FAILED: each seed ran one release, or was vacuous; run more seeds");
       return false;
     }
     return true;

@@ -10,7 +10,6 @@ import dev.balsa.raft.simulator.coverage.Marks;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -44,7 +43,6 @@ final class TimedSearch {
   private final Map<String, Long> withheld = new TreeMap<>();
   private final Set<Long> running = new TreeSet<>();
   private final Set<String> profiles = new TreeSet<>();
-  private final Map<String, Excuse.Total> totalOfReason = new LinkedHashMap<>();
   private SimulationReport report = SimulationReport.NONE;
   private long next;
   private long failures;
@@ -60,14 +58,6 @@ final class TimedSearch {
     this.profileOf = profileOf;
     this.replayHint = replayHint;
     this.onEnded = onEnded;
-    for (Excuse excuse : Excuse.values()) {
-      totalOfReason.put(excuse.reason(), excuse.total());
-    }
-  }
-
-  /** Also counts the seeds with the mark {@link Excuse#PREFIX} and this reason in this total. */
-  synchronized void addExcuse(String reason, Excuse.Total total) {
-    totalOfReason.put(reason, total);
   }
 
   /**
@@ -164,10 +154,10 @@ final class TimedSearch {
   /** Prints a line for each reason that belongs to this total, and returns their sum. */
   private long printExemptions(Excuse.Total total) {
     long sum = 0;
-    for (Map.Entry<String, Excuse.Total> excuse : totalOfReason.entrySet()) {
-      long count = report.marks().getOrDefault(Excuse.PREFIX + excuse.getKey(), 0L);
-      if (excuse.getValue() == total && count > 0) {
-        out.printf("excused in %s seeds: %s (%s)%n", count, excuse.getKey(), total);
+    for (Excuse excuse : Excuse.values()) {
+      long count = report.marks().getOrDefault(Excuse.PREFIX + excuse.reason(), 0L);
+      if (excuse.total() == total && count > 0) {
+        out.printf("excused in %s seeds: %s (%s)%n", count, excuse.reason(), total);
         sum += count;
       }
     }
