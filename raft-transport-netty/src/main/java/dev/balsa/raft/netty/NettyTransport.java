@@ -24,6 +24,7 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -542,6 +543,11 @@ public final class NettyTransport implements Transport {
   @Override
   public boolean carriesSleepMessages() {
     return true;
+  }
+
+  @Override
+  public List<X509Certificate> peerAuthorities() {
+    return tls == null ? List.of() : tls.authorities();
   }
 
   @Override

@@ -6,6 +6,7 @@ import dev.balsa.raft.netty.address.CertificateHosts;
 import dev.balsa.raft.netty.address.Hosts;
 import dev.balsa.raft.netty.support.NettyVersions;
 import dev.balsa.raft.netty.tls.Certificates;
+import dev.balsa.raft.tls.pem.Authorities;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandler;
@@ -15,6 +16,7 @@ import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
+import java.util.List;
 import java.util.concurrent.Executor;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -67,6 +69,11 @@ final class PeerTls {
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("this JVM has no TLS", e);
     }
+  }
+
+  /** The CAs that are trusted now. */
+  List<X509Certificate> authorities() {
+    return Authorities.of(certificates.trustManager());
   }
 
   /** For a connection that was made to us. */

@@ -11,6 +11,7 @@ import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.MemberId;
 import java.io.IOException;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -212,6 +213,14 @@ public interface Transport extends AutoCloseable {
    */
   default boolean carriesMemberQueries() {
     return false;
+  }
+
+  /**
+   * The certificate authorities whose certificates this transport accepts from members; none by
+   * default. A remote port refuses to trust them for clients. Called by any thread.
+   */
+  default List<X509Certificate> peerAuthorities() {
+    return List.of();
   }
 
   @Override
