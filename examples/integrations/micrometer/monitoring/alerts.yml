@@ -364,7 +364,7 @@ groups:
           description: "Check the disk, also if the repair has finished."
           runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#corruption"
 
-      # The window spans the preset's 6 hours between two checks.
+      # The window spans the default 6 hours between two checks.
       - alert: BalsaStatesMayDiffer
         expr: sum by (job) (increase(balsa_state_check_warnings_total[7h])) > 0
         labels: {severity: warning}

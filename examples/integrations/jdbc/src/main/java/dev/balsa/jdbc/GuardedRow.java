@@ -27,27 +27,30 @@ final class GuardedRow implements InvocationHandler {
 
   private final ResultSet row;
   private final boolean isStrict;
+  private final boolean isUtc;
   private final boolean isExact;
 
-  private GuardedRow(ResultSet row, boolean isStrict, boolean isExact) {
+  private GuardedRow(ResultSet row, boolean isStrict, boolean isUtc, boolean isExact) {
     this.row = row;
     this.isStrict = isStrict;
+    this.isUtc = isUtc;
     this.isExact = isExact;
   }
 
   /**
-   * @param isStrict whether the row has no way to the connection or the local time zone
+   * @param isStrict whether the row has no way to the connection
+   * @param isUtc whether local times are in UTC, and not in the zone of this JVM
    * @param isExact whether {@link Columns} corrects the driver's conversions
    */
-  static ResultSet of(ResultSet row, boolean isStrict, boolean isExact) {
-    if (!isStrict && !isExact) {
+  static ResultSet of(ResultSet row, boolean isStrict, boolean isUtc, boolean isExact) {
+    if (!isStrict && !isUtc && !isExact) {
       return row;
     }
     return (ResultSet)
         Proxy.newProxyInstance(
             GuardedRow.class.getClassLoader(),
             new Class<?>[] {ResultSet.class},
-            new GuardedRow(row, isStrict, isExact));
+            new GuardedRow(row, isStrict, isUtc, isExact));
   }
 
   @Override
@@ -69,7 +72,7 @@ final class GuardedRow implements InvocationHandler {
         return exact;
       }
       Object value = method.invoke(row, arguments);
-      return isStrict && arguments.length == 1 && value instanceof java.util.Date
+      return isUtc && arguments.length == 1 && value instanceof java.util.Date
           ? inUtc(value, indexOf(arguments[0]))
           : value;
     } catch (InvocationTargetException e) {
@@ -82,7 +85,7 @@ final class GuardedRow implements InvocationHandler {
     if (option instanceof Integer) {
       return Columns.UNKNOWN; // the scale of getBigDecimal
     }
-    ZoneId zone = isStrict ? ZoneOffset.UTC : ZoneId.systemDefault();
+    ZoneId zone = isUtc ? ZoneOffset.UTC : ZoneId.systemDefault();
     if (option instanceof Calendar calendar) {
       zone = calendar.getTimeZone().toZoneId();
     }

@@ -98,9 +98,9 @@ final class H2 extends SqlDatabase {
 
   @Override
   StrictMode enterStrictMode(
-      Sql sql, Journal journal, Schema schema, boolean hasRunSteps, Path file)
+      Sql sql, Journal journal, Schema schema, boolean hasRunSteps, boolean usesUtc, Path file)
       throws IOException, SQLException {
-    return new H2StrictMode(sql, journal, schema, hasRunSteps, next(file));
+    return new H2StrictMode(sql, journal, schema, hasRunSteps, usesUtc, next(file));
   }
 
   @Override

@@ -47,7 +47,7 @@ final class H2Dump {
 
   private static final Logger LOG = LoggerFactory.getLogger(JdbcMachine.class);
 
-  /** The settings row of a strict group, as in docs/6-internals/session-format.md. */
+  /** The settings row of a strict group that uses UTC, as in docs/6-internals/session-format.md. */
   private static final Pattern STRICT_ROW =
       Pattern.compile("(?is)INSERT INTO \"PUBLIC\"\\.\"BALSA_SESSIONS\" .*?\\(X'06', X'010c01");
 

@@ -35,7 +35,8 @@ final class H2StrictMode implements StrictMode {
   private final boolean schemaNeedsOtherLocale;
   private @Nullable SqlClock sessionClock;
 
-  H2StrictMode(Sql sql, Journal journal, Schema schema, boolean hasRunSteps, Path scratch)
+  H2StrictMode(
+      Sql sql, Journal journal, Schema schema, boolean hasRunSteps, boolean usesUtc, Path scratch)
       throws IOException, SQLException {
     this.sql = sql;
     this.journal = journal;
@@ -49,13 +50,15 @@ final class H2StrictMode implements StrictMode {
     // A restore drops the effect of SET steps and temporary tables, and puts the constraints into
     // the order that every restored member has.
     if (hasRunSteps
-        || hasLocallyGeneratedColumns()
+        || (usesUtc && hasLocallyGeneratedColumns())
         || (schemaUsesClock
             && sql.strings("SCRIPT NODATA").stream()
                 .anyMatch(line -> H2Functions.usesClock(SqlText.of(line, true))))) {
       sql.replaceBy(H2Dump.copy(sql, scratch, H2Functions::withReplicatedClock));
     }
-    sql.execute("SET TIME ZONE 'UTC'");
+    if (usesUtc) {
+      sql.execute("SET TIME ZONE 'UTC'");
+    }
     findLocalInputs();
   }
 

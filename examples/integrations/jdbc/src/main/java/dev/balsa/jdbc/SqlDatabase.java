@@ -104,7 +104,7 @@ public abstract class SqlDatabase {
 
   /** Makes this connection behave like that of every other member, whatever steps ran on it. */
   abstract StrictMode enterStrictMode(
-      Sql sql, Journal journal, Schema schema, boolean hasRunSteps, Path file)
+      Sql sql, Journal journal, Schema schema, boolean hasRunSteps, boolean usesUtc, Path file)
       throws IOException, SQLException;
 
   /**

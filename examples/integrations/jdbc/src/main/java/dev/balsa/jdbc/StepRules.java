@@ -61,7 +61,7 @@ final class StepRules {
         }
         if (reason != null && isStrict && step >= done) {
           throw new SQLException(
-              "schema step %s is not deterministic: \"%s\" %s. If other members have run it already, start this one once without the option strict"
+              "schema step %s is not deterministic: \"%s\" %s. If other members have run it already, start this one once with the option strict set to false"
                   .formatted(step + 1, statement, reason));
         } else if (reason != null
             && WARNED.size() < MAX_WARNINGS

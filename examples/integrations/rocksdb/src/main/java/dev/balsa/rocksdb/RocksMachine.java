@@ -110,11 +110,11 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
 
   /**
    * Sets RocksDB's options. These suit many small databases in one process. An option that could
-   * lose data or make replicas differ, such as a compaction filter, is ignored with a warning; with
-   * the preset it refuses the start. So do WAL filters, FIFO compaction, comparators, plain tables,
-   * hashed memtables, paths outside the machine's directory, in-place updates, memory-mapped
-   * writes, and options that hide corruption. A database that an earlier release wrote with a
-   * comparator, plain tables or other paths keeps them, and starts only without the preset.
+   * lose data or make replicas differ, such as a compaction filter, refuses the start of a new
+   * database. So do WAL filters, FIFO compaction, comparators, plain tables, hashed memtables,
+   * paths outside the machine's directory, in-place updates, memory-mapped writes, and options that
+   * hide corruption. An existing database opens, and ignores them with a warning. One that was
+   * written with a comparator, plain tables or other paths keeps those.
    */
   protected void configure(Options options) {
     options.setWriteBufferSize(4 << 20).setAllowFAllocate(false).setKeepLogFileNum(2);
@@ -179,7 +179,7 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
     }
     if (!hasWarnedOfWrite) {
       hasWarnedOfWrite = true;
-      LOG.warn("{}: {}; the preset refuses this", directory, why, new Throwable("the write"));
+      LOG.warn("{}: {}; strict mode refuses this", directory, why, new Throwable("the write"));
     }
   }
 
@@ -397,15 +397,12 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
         RocksFiles.hasCurrent(directory) && !Files.exists(directory.resolve(SAFE_OPTIONS));
     configure(options.setCreateIfMissing(true));
     options.resetUnsafe();
-    List<String> unsafe = new ArrayList<>(options.ignored);
-    unsafe.addAll(options.kept);
-    if (context.isStrict() && !unsafe.isEmpty()) {
+    // Stored data must open, and its group may have begun with these options.
+    if (context.isStrict() && !options.ignored.isEmpty() && !RocksFiles.hasCurrent(directory)) {
       throw new IllegalArgumentException(
           "configure(Options) sets what a replicated database cannot use: "
-              + String.join(", ", unsafe)
-              + (options.kept.isEmpty()
-                  ? "; remove it"
-                  : "; the existing files need it, so start without the preset"));
+              + String.join(", ", options.ignored)
+              + "; remove it");
     }
     if (!options.ignored.isEmpty()) {
       LOG.warn("{}: ignoring these RocksDB options: {}", directory, options.ignored);

@@ -35,9 +35,10 @@ import org.springframework.util.unit.DataSize;
  * @param restoreFrom Backup file from which an empty founding member is restored as it starts.
  * @param importFrom An existing SQLite file, on a copy of which the only founder starts the group.
  * @param convertToShards Whether a ShardedService makes the stored group of a GroupService shard 1.
- * @param preset Whether to turn on what a new service should use: strict mode, repair, all founders
- *     for the first election, an apply pool and the periodic state check.
- * @param requireAllFounders Whether a group's first election needs all its founders.
+ * @param preset Whether to use four apply threads, and to turn on strict mode in a cluster that
+ *     began without it.
+ * @param requireAllFounders Whether later groups need all their founders for the first election, as
+ *     a cluster's first group does.
  * @param join Peer addresses of existing members, in place of balsa.members.
  * @param joinTimeout How long the start waits for one of them to answer.
  * @param zone This host's failure domain, such as eu-west-1a.
@@ -188,7 +189,7 @@ record BalsaProperties(
    * @param memoryBytes Memory for all clients' requests and responses; by default a quarter of the
    *     maximum heap.
    * @param sessionSharePercent Part of a group's session table that one caller may take; 100, or 50
-   *     with the preset or bound sessions.
+   *     in strict mode or with bound sessions.
    * @param bindSessions Whether only the certificate subject that opened a session may use it.
    * @param defaultShard Shard for commands and queries that name none. By default they are refused.
    */
@@ -244,11 +245,11 @@ record BalsaProperties(
    * @param sleepAfterTicks Idle ticks after which a shard stops its heartbeats; 0 disables.
    * @param balanceLeaders Whether to spread leaders evenly over the hosts.
    * @param checkpointBytesPerSecond Download rate of checkpoints; 0 for no limit.
-   * @param repair Whether to repair corrupt or lost storage from peers instead of stopping; on with
-   *     the preset.
-   * @param stateCheckInterval How often replicas are compared; 0 for never, or 6h with the preset.
+   * @param repair Whether to repair corrupt or lost storage from peers instead of stopping.
+   * @param strict False allows unsafe schemas, and a new cluster without strict mode.
+   * @param stateCheckInterval How often replicas are compared; 6h, or 0 for never.
    * @param earlyStateCheckInterval Least time between the extra checks of a small state that has
-   *     changed; 0 for none, or 1m with the preset unless state-check-interval is set.
+   *     changed; 0 for none, or 1m unless state-check-interval is set.
    * @param slowThreshold Time in one command or query from which it is logged.
    * @param maxQueryTime Time after which a query fails; 0 for no limit.
    * @param maxQueryRows Most rows that a query may fetch; 0 for no limit.
@@ -276,7 +277,8 @@ record BalsaProperties(
       @DefaultValue("20") int sleepAfterTicks,
       @DefaultValue("true") boolean balanceLeaders,
       @DefaultValue("0B") DataSize checkpointBytesPerSecond,
-      @Nullable Boolean repair,
+      @DefaultValue("true") boolean repair,
+      @Nullable Boolean strict,
       @Nullable Duration stateCheckInterval,
       @Nullable Duration earlyStateCheckInterval,
       @DefaultValue("100ms") Duration slowThreshold,

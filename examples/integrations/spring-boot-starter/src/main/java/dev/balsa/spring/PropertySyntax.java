@@ -11,8 +11,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.bind.AbstractBindHandler;
 import org.springframework.boot.context.properties.bind.BindContext;
@@ -32,7 +30,6 @@ import org.springframework.util.unit.DataSize;
  */
 @NullMarked
 final class PropertySyntax implements ConfigurationPropertiesBindHandlerAdvisor {
-  private static final Logger LOG = LoggerFactory.getLogger(PropertySyntax.class);
   private static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of("balsa");
   private static final ConfigurationPropertyName MEMBERS = ROOT.append("members");
 
@@ -123,10 +120,7 @@ final class PropertySyntax implements ConfigurationPropertiesBindHandlerAdvisor 
       }
       String problem = ROOT.isAncestorOf(name) ? ambiguity(name, context, result) : null;
       if (problem != null) {
-        String preset = text(ROOT.append("preset"), context);
-        SettingException.require(
-            preset.isBlank() || !Syntax.isOn(preset), name.toString(), problem);
-        LOG.warn("{}: {}. It is read as {}", name, problem, result);
+        throw new SettingException(name.toString(), problem);
       }
       return super.onSuccess(name, target, context, result);
     }

@@ -31,9 +31,9 @@ import org.jspecify.annotations.NullMarked;
  *     .run();
  * }</pre>
  *
- * <p>The member uses the preset, a real write-ahead log and frequent snapshots. It sends commands
- * through a session, so each is retried and applied at most once. Queries are linearizable. A
- * {@link Versioned} machine is raised to its version as soon as all members answer.
+ * <p>The member uses the default options, a real write-ahead log and frequent snapshots. It sends
+ * commands through a session, so each is retried and applied at most once. Queries are
+ * linearizable. A {@link Versioned} machine is raised to its version as soon as all members answer.
  *
  * <p>A request is the body of a message. A reply is a map, a record or anything else that Jackson
  * writes as an object; the node adds {@code type} and {@code in_reply_to}.
@@ -162,7 +162,6 @@ public final class MaelstromNode<C, R, M extends TypedMachine<C, R>> {
   Member start(MemberSetup setup) throws IOException {
     RaftNodeBuilder<Applied<R>> builder = setup.builder();
     builder
-        .preset()
         .options(options -> options.snapshotEvery(snapshotEvery).trailingEntries(snapshotEvery / 4))
         .storage(Wal.in(setup.walIn(setup.directory().resolve("log"))))
         .stateMachine(machine);

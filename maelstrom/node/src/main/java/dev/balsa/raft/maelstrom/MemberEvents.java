@@ -21,7 +21,7 @@ final class MemberEvents implements NodeListener {
     this.onBroken = onBroken;
   }
 
-  /** With the preset, a machine that throws only halts. The history would then still be valid. */
+  /** A machine that throws only halts. The history would then still be valid. */
   @Override
   public void onGroupFailed(long group, Throwable cause) {
     onBroken.accept(cause);

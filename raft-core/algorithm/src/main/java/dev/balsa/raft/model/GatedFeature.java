@@ -199,7 +199,10 @@ public enum GatedFeature {
   SQL_POOL_FAILURES_HALT(7),
 
   /** The state in a snapshot or a hash may have strings with unpaired surrogates. */
-  ANY_STRING_IN_STATE(8);
+  ANY_STRING_IN_STATE(8),
+
+  /** A SQL group that has rows can turn on strict mode, and keeps its conversions of values. */
+  STRICT_MODE_KEEPS_VALUES(9);
 
   private final int level;
 

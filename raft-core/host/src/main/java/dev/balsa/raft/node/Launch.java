@@ -63,15 +63,6 @@ final class Launch {
     joinTimeout = timeout;
   }
 
-  /** Replaces all options. */
-  void replaceOptions(NodeOptions replacement) {
-    if (options.strict() && !replacement.strict()) {
-      throw new IllegalArgumentException(
-          "options(NodeOptions) replaces all options, and would undo the preset; call preset() after it, or use options(o -> ...)");
-    }
-    options = replacement;
-  }
-
   void changeOptions(Consumer<NodeOptions.Builder> changes) {
     NodeOptions.Builder builder = options.toBuilder();
     changes.accept(builder);

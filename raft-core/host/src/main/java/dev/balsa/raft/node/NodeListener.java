@@ -84,9 +84,6 @@ public interface NodeListener {
   /** A halted group for which {@link #onGroupFailed} was called runs again. */
   default void onGroupResumed(long group) {}
 
-  /**
-   * The host stops by itself, for this reason. Told once. Without the option {@code strict}, also
-   * when a node from {@link RaftNode#builder} halts.
-   */
+  /** The host stops by itself, for this reason. Told once. */
   default void onFatal(Throwable cause) {}
 }

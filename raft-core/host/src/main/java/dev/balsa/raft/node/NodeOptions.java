@@ -82,21 +82,21 @@ import java.util.TreeMap;
  * @param checkpointBytesPerSecond how fast all groups together fetch the files of durable state
  *     machines' checkpoints; 0 for no limit. Default 0
  * @param repair whether a member whose storage is corrupt, lost or an older copy repairs itself
- *     from its peers. Otherwise it stops with an exception. Default false
+ *     from its peers. Otherwise it stops with an exception. Default true
  * @param scrubBytesPerSecond how fast a member with {@code repair} reads its log and snapshots in
  *     the background to find corruption; 0 for never. Default 1 MiB
- * @param strict whether checks that otherwise only warn refuse a start, the cluster's first
- *     election needs all founders, and this member asks its typed groups to turn on their
- *     replicated strict mode. Default false; see {@link Builder#preset}
+ * @param strict whether an unsafe schema or database option refuses a start, and a new cluster's
+ *     typed groups use strict mode. A cluster that began without it needs {@link #adoptStrictMode}.
+ *     Default true
  * @param stateCheckInterval how often the leader of a typed group has its replicas compared, at
- *     most 365 days; zero for never. Default zero
+ *     most 365 days; zero for never. Default 6 hours
  * @param automaticSkipsPerMinute how many commands a typed group may skip by itself in any minute,
  *     when {@code apply} has thrown for them on every member; 0 to 1,000. Needs feature level 4,
  *     and must be set on all members. Default 0, with which the group halts; see {@code
  *     docs/3-build/failures.md#halts}
  * @param earlyStateCheckInterval the least time between the additional state checks of a group that
- *     has new commands and a small state, at most 365 days; zero for none. Default zero; see {@code
- *     docs/3-build/failures.md#early-checks}
+ *     has new commands and a small state, at most 365 days; zero for none. Default 1 minute; see
+ *     {@code docs/3-build/failures.md#early-checks}
  * @param zone this host's failure domain, such as {@code eu-west-1a}: up to 63 letters, digits,
  *     dots, hyphens and underscores, of any case. The host publishes it as its {@link Member#zone},
  *     from feature level 1. Default empty, for none; see {@code
@@ -160,6 +160,8 @@ public record NodeOptions(
       new Extra<>("acceptRelease", String.class, "");
   private static final Extra<Boolean> CHECK_RELEASE =
       new Extra<>("checkRelease", Boolean.class, true);
+  private static final Extra<Boolean> ADOPT_STRICT_MODE =
+      new Extra<>("adoptStrictMode", Boolean.class, false);
 
   /** A new option gets a constant here, a method that reads it, and one in the builder. */
   private static final List<Extra<?>> EXTRAS =
@@ -171,7 +173,8 @@ public record NodeOptions(
           REPLACE_AFTER,
           TRACER,
           ACCEPT_RELEASE,
-          CHECK_RELEASE);
+          CHECK_RELEASE,
+          ADOPT_STRICT_MODE);
 
   private static final String NO_LEADER_ZONE = "none";
   private static final int MAX_SKIPS_PER_MINUTE = 1_000;
@@ -184,6 +187,8 @@ public record NodeOptions(
   private static final int DEFAULT_DISK_STALL_TICKS = -1;
   private static final int DEFAULT_MAX_INFLIGHT_APPENDS = 512;
   private static final long DEFAULT_MAX_INFLIGHT_BYTES = 16L << 20;
+  private static final Duration DEFAULT_CHECK_INTERVAL = Duration.ofHours(6);
+  private static final Duration DEFAULT_EARLY_CHECK_INTERVAL = Duration.ofMinutes(1);
   private static final Duration MAX_TIMEOUT = Duration.ofDays(365);
 
   /** The defaults. */
@@ -369,6 +374,15 @@ public record NodeOptions(
    */
   public boolean checkRelease() {
     return CHECK_RELEASE.in(extras);
+  }
+
+  /**
+   * Whether this member also asks for strict mode in the groups that have run without it. They turn
+   * it on for good once all their members ask. {@link Builder#preset} and an explicit {@code
+   * strict(true)} set it. Default false.
+   */
+  public boolean adoptStrictMode() {
+    return ADOPT_STRICT_MODE.in(extras);
   }
 
   /** What records a span for each typed command and each query of this host. Default none. */
@@ -766,8 +780,8 @@ public record NodeOptions(
         checkpointBytesPerSecond,
         repair,
         scrubBytesPerSecond,
-        false,
-        Duration.ZERO);
+        true,
+        DEFAULT_CHECK_INTERVAL);
   }
 
   /**
@@ -823,7 +837,7 @@ public record NodeOptions(
         DEFAULT_MAX_INFLIGHT_APPENDS,
         DEFAULT_MAX_INFLIGHT_BYTES,
         0,
-        false,
+        true,
         DEFAULT_SCRUB_BYTES_PER_SECOND);
   }
 
@@ -936,11 +950,11 @@ public record NodeOptions(
     private int maxInflightAppends = DEFAULT_MAX_INFLIGHT_APPENDS;
     private long maxInflightBytes = DEFAULT_MAX_INFLIGHT_BYTES;
     private long checkpointBytesPerSecond;
-    private boolean repair;
+    private boolean repair = true;
     private long scrubBytesPerSecond = DEFAULT_SCRUB_BYTES_PER_SECOND;
-    private boolean strict;
-    private Duration stateCheckInterval = Duration.ZERO;
-    private Duration earlyStateCheckInterval = Duration.ZERO;
+    private boolean strict = true;
+    private Duration stateCheckInterval = DEFAULT_CHECK_INTERVAL;
+    private Duration earlyStateCheckInterval = DEFAULT_EARLY_CHECK_INTERVAL;
     private int automaticSkipsPerMinute;
     private String zone = "";
     private List<String> leaderZones = List.of();
@@ -949,29 +963,22 @@ public record NodeOptions(
     private Builder() {}
 
     /**
-     * Turns on what a new service should use: {@code strict}, {@code repair}, a state check every 6
-     * hours with early checks a minute apart, and 4 {@code applyThreads} unless {@code applyOnLoop}
-     * is set. An interval or a number of threads that was already changed stays, and later calls
-     * override each option.
+     * Turns on what needs your consent: 4 {@code applyThreads}, so that whatever your state
+     * machines share must be thread-safe, and {@linkplain NodeOptions#adoptStrictMode strict mode}
+     * for a cluster that began without it. A number of threads that was already changed stays, as
+     * does {@code applyOnLoop}, and later calls override each option.
      */
     public Builder preset() {
-      strict = true;
-      repair = true;
-      if (Duration.ZERO.equals(stateCheckInterval)) {
-        stateCheckInterval = Duration.ofHours(6);
-        if (Duration.ZERO.equals(earlyStateCheckInterval)) {
-          earlyStateCheckInterval = Duration.ofMinutes(1);
-        }
-      }
       if (applyThreads == DEFAULT_APPLY_THREADS && !applyOnLoop) {
         applyThreads = 4;
       }
-      return this;
+      return strict(true);
     }
 
-    /** See {@link NodeOptions#strict()}. */
+    /** See {@link NodeOptions#strict()}. Also sets {@link NodeOptions#adoptStrictMode()}. */
     public Builder strict(boolean strict) {
       this.strict = strict;
+      extras.put(ADOPT_STRICT_MODE.name, strict);
       return this;
     }
 

@@ -159,7 +159,7 @@ public final class RaftHostBuilder {
 
   /** Replaces all options, including {@code balanceLeaders}, which is on by default here. */
   public RaftHostBuilder options(NodeOptions options) {
-    launch.replaceOptions(options);
+    launch.options = options;
     return this;
   }
 
@@ -170,8 +170,8 @@ public final class RaftHostBuilder {
   }
 
   /**
-   * Applies {@linkplain NodeOptions.Builder#preset the preset}, which a new service should use. The
-   * state machines of different groups then run at the same time.
+   * Applies {@linkplain NodeOptions.Builder#preset the preset}. The state machines of different
+   * groups then run at the same time.
    */
   public RaftHostBuilder preset() {
     return options(NodeOptions.Builder::preset);

@@ -32,7 +32,9 @@ public interface MachineContext {
 
   /**
    * Whether this member runs with the option {@code strict}. That may refuse a start, but must not
-   * decide what a command does, because other members may run without it.
+   * decide what a command does, because other members may run without it. While {@link
+   * DurableStateMachine#open} runs, it is also false if the database is rebuilt for an existing
+   * group, or if the cluster is known to run without strict mode.
    */
   default boolean isStrict() {
     return false;

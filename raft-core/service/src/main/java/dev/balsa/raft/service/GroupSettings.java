@@ -11,19 +11,25 @@ import org.jspecify.annotations.NullMarked;
  *
  * <p>The leader logs a change once all members state it, so a group with data records none while a
  * member is down. In a new group, commands wait for the settings for up to ten election timeouts,
- * and a majority then decides. With the preset, a cluster's first group waits for every founder.
+ * and a majority then decides. A strict cluster's first group waits for every founder.
  *
  * @param isRecorded whether the log has stated any settings, which needs feature level 3. From then
  *     on {@code apply} can {@linkplain RejectedException#of reject} a command
- * @param isStrict whether strict mode is on, which the preset asks for. It is never turned off
+ * @param isStrict whether strict mode is on, as it is in a new cluster. It is never turned off
  * @param schemaSteps the {@linkplain TypedMachine#schemaFingerprints fingerprints} of the schema
  *     that the members have agreed on
  * @param featureLevel the feature level that the log has stated. It is 0 below level 7, or below
  *     level 4 for a machine that {@linkplain TypedMachine#usesFeatureLevel uses it}. It never falls
+ * @param keepsSqlConversions whether the group had rows before it became strict. It then binds and
+ *     reads SQL values as it did outside strict mode, so that those rows keep their meaning
  */
 @NullMarked
 public record GroupSettings(
-    boolean isRecorded, boolean isStrict, List<Long> schemaSteps, int featureLevel) {
+    boolean isRecorded,
+    boolean isStrict,
+    List<Long> schemaSteps,
+    int featureLevel,
+    boolean keepsSqlConversions) {
   /** The settings of a group that has recorded none. */
   public static final GroupSettings NONE = new GroupSettings(false, false, List.of());
 
@@ -37,6 +43,12 @@ public record GroupSettings(
   /** Settings without a recorded feature level. */
   public GroupSettings(boolean isRecorded, boolean isStrict, List<Long> schemaSteps) {
     this(isRecorded, isStrict, schemaSteps, 0);
+  }
+
+  /** Settings of a group that keeps no earlier conversions. */
+  public GroupSettings(
+      boolean isRecorded, boolean isStrict, List<Long> schemaSteps, int featureLevel) {
+    this(isRecorded, isStrict, schemaSteps, featureLevel, false);
   }
 
   /** Copies the list. */

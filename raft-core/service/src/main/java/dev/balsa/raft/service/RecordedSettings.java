@@ -49,6 +49,8 @@ final class RecordedSettings implements MachineControl.Settings, Shapes.Source {
   private volatile boolean differs;
 
   private volatile boolean hasState;
+  private volatile boolean isImported;
+  private volatile boolean hasWarnedOfLevel;
 
   RecordedSettings(Shapes own, BooleanSupplier usesLevel) {
     this.usesLevel = usesLevel;
@@ -101,7 +103,9 @@ final class RecordedSettings implements MachineControl.Settings, Shapes.Source {
 
   private void setLevel(int level) {
     GroupSettings now = current;
-    current = new GroupSettings(now.isRecorded(), now.isStrict(), now.schemaSteps(), level);
+    current =
+        new GroupSettings(
+            now.isRecorded(), now.isStrict(), now.schemaSteps(), level, now.keepsSqlConversions());
   }
 
   @Override
@@ -124,6 +128,7 @@ final class RecordedSettings implements MachineControl.Settings, Shapes.Source {
     Operation.Settings merged =
         new Operation.Settings(
             current.isStrict() || entry.isStrict(),
+            current.isStrict() ? current.keepsSqlConversions() : entry.keepsSqlConversions(),
             entry.schemaSteps(),
             entry.shapes() == null ? shapes : entry.shapes());
     set(merged);
@@ -136,7 +141,11 @@ final class RecordedSettings implements MachineControl.Settings, Shapes.Source {
     shapes = next;
     current =
         new GroupSettings(
-            true, settings.isStrict(), settings.schemaSteps(), current.featureLevel());
+            true,
+            settings.isStrict(),
+            settings.schemaSteps(),
+            current.featureLevel(),
+            settings.keepsSqlConversions());
     compare();
   }
 
@@ -176,13 +185,56 @@ final class RecordedSettings implements MachineControl.Settings, Shapes.Source {
   }
 
   @Override
+  public void onImport() {
+    isImported = true;
+  }
+
+  @Override
+  public boolean isNewImport() {
+    return isImported && !current.isRecorded();
+  }
+
+  @Override
+  public boolean isRecorded() {
+    return current.isRecorded();
+  }
+
+  @Override
+  public boolean isStrict() {
+    return current.isStrict();
+  }
+
+  @Override
   public boolean wantsChange(boolean strict) {
-    return differs || (strict && !current.isStrict());
+    return differs || (strict && !current.isStrict() && mayTurnStrict());
   }
 
   @Override
   public byte[] statement(boolean strict) {
-    return Operation.CODEC.encode(new Operation.Settings(strict, ownSchema, ownShapes));
+    return Operation.CODEC.encode(
+        new Operation.Settings(strict && mayTurnStrict(), ownSchema, ownShapes));
+  }
+
+  /** Whether the database may have rows that were converted by the rules outside strict mode. */
+  private boolean hasOldRows() {
+    return !ownSchema.isEmpty() && !current.isStrict() && !isNewGroup() && !isNewImport();
+  }
+
+  /**
+   * Strict mode binds decimals as numbers and reads times in UTC, so an old key would no longer
+   * match, and an old time would move. Below this level, the log cannot say to keep the old rules.
+   */
+  private boolean mayTurnStrict() {
+    if (!hasOldRows() || GatedFeature.STRICT_MODE_KEEPS_VALUES.isOn(current.featureLevel())) {
+      return true;
+    }
+    if (!hasWarnedOfLevel) {
+      hasWarnedOfLevel = true;
+      LOG.warn(
+          "a SQL group that has rows stays outside strict mode below feature level {}, because its stored values would change their meaning; run 'balsa-admin raise-level'",
+          GatedFeature.STRICT_MODE_KEEPS_VALUES.level());
+    }
+    return false;
   }
 
   @Override
@@ -194,7 +246,9 @@ final class RecordedSettings implements MachineControl.Settings, Shapes.Source {
       return null;
     }
     GroupSettings now = current;
-    boolean strict = now.isStrict() || all.stream().allMatch(Operation.Settings::isStrict);
+    // Only its founder knows an import from a group that has run without strict mode.
+    boolean isAsked = isNewImport() || all.stream().allMatch(Operation.Settings::isStrict);
+    boolean strict = now.isStrict() || (isAsked && mayTurnStrict());
     List<Long> schema =
         agreedSteps(all.stream().map(Operation.Settings::schemaSteps).distinct().toList());
     Shapes agreed =
@@ -206,7 +260,7 @@ final class RecordedSettings implements MachineControl.Settings, Shapes.Source {
       return null;
     }
     return Operation.CODEC.encode(
-        new Operation.Settings(strict, schema, hasShapes ? agreed : null));
+        new Operation.Settings(strict, strict && hasOldRows(), schema, hasShapes ? agreed : null));
   }
 
   /**

@@ -73,8 +73,8 @@ public final class RejectedException extends RaftException {
    * For {@code apply} to throw: rejects the command alone, with the reason {@link Reason#DECLINED}.
    * The machines for SQL and RocksDB undo the command's writes; any other must throw before it
    * changes anything. The rejection is the command's stored result, so both texts must be the same
-   * on every member. It needs {@linkplain GroupSettings#isRecorded recorded settings}, which the
-   * preset ensures; without them it is an exception like any other.
+   * on every member. It needs {@linkplain GroupSettings#isRecorded recorded settings}, which strict
+   * mode ensures; without them it is an exception like any other.
    *
    * @param code for callers to branch on, such as "insufficient-funds"; cut to 255 bytes of UTF-8
    * @param detail for people; cut to 1,024 bytes

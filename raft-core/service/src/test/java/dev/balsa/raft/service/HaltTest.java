@@ -447,12 +447,13 @@ class HaltTest {
   }
 
   @Test
-  void lastGroupOfAHostWithoutThePresetEndsIt() {
+  void lastGroupOfAHostHaltsByDefault() {
     group = new Group(directory, id -> new Fragile.InMemory(false));
     long leader = group.leader();
     propose(-3);
 
-    assertThat(group.failureOf(group.host(leader).terminated())).hasMessageContaining("amount -3");
+    assertThat(node(leader).haltedEntry()).isPresent();
+    assertThat(group.host(leader).terminated()).isNotDone();
   }
 
   private static RaftNode<Applied<Long>> single(Total machine, NodeListener listener)
@@ -473,30 +474,15 @@ class HaltTest {
 
   @Test
   @Tag("slow")
-  void nodeWithoutThePresetStops() throws Exception {
-    try (RaftNode<Applied<Long>> node = single(new Fragile.InMemory(false), NodeListener.NONE)) {
-      var unused = node.propose(plain(-3));
-
-      assertThat(
-              node.terminated()
-                  .handle((none, cause) -> cause)
-                  .get(DEADLINE_SECONDS, TimeUnit.SECONDS))
-          .hasMessageContaining("amount -3");
-      assertThat(node.haltedEntry()).isEmpty();
-    }
-  }
-
-  @Test
-  @Tag("slow")
-  void nodeThatMayHaltReportsItsEndAndCanStillSkip() throws Exception {
+  void nodeFromTheBuilderHaltsByDefaultAndCanSkip() throws Exception {
     Fragile.InMemory machine = new Fragile.InMemory(false);
-    CompletableFuture<Throwable> fatal = new CompletableFuture<>();
+    CompletableFuture<Throwable> halted = new CompletableFuture<>();
     CompletableFuture<Long> resumed = new CompletableFuture<>();
     NodeListener listener =
         new NodeListener() {
           @Override
-          public void onFatal(Throwable cause) {
-            fatal.complete(cause);
+          public void onGroupFailed(long id, Throwable cause) {
+            halted.complete(cause);
           }
 
           @Override
@@ -505,13 +491,10 @@ class HaltTest {
           }
         };
     try (RaftNode<Applied<Long>> node = single(machine, listener)) {
-      node.allowHalt();
-      CompletableFuture<Throwable> end = node.terminated().handle((none, cause) -> cause);
       var unused = node.propose(plain(-3));
 
-      assertThat(end.get(DEADLINE_SECONDS, TimeUnit.SECONDS)).hasMessageContaining("amount -3");
-      assertThat(fatal.get(DEADLINE_SECONDS, TimeUnit.SECONDS)).hasMessageContaining("amount -3");
-      assertThat(node.terminated()).isCompletedExceptionally();
+      assertThat(halted.get(DEADLINE_SECONDS, TimeUnit.SECONDS)).hasMessageContaining("amount -3");
+      assertThat(node.terminated()).isNotDone();
       HaltedEntry entry = node.haltedEntry().orElseThrow();
       assertThat(entry.command()).isEqualTo("-3");
       node.skipEntry(entry.index(), Set.of()).get(1, TimeUnit.MINUTES);

@@ -27,6 +27,7 @@ import static dev.balsa.server.settings.Setting.NODE_SLOW_THRESHOLD;
 import static dev.balsa.server.settings.Setting.NODE_SNAPSHOT_EVERY;
 import static dev.balsa.server.settings.Setting.NODE_SNAPSHOT_EVERY_BYTES;
 import static dev.balsa.server.settings.Setting.NODE_STATE_CHECK_INTERVAL;
+import static dev.balsa.server.settings.Setting.NODE_STRICT;
 import static dev.balsa.server.settings.Setting.NODE_TICK;
 import static dev.balsa.server.settings.Setting.NODE_TRAILING_BYTES;
 import static dev.balsa.server.settings.Setting.NODE_TRAILING_ENTRIES;
@@ -83,8 +84,9 @@ public final class LibraryOptions {
     if (settings.has(NODE_APPLY_THREADS)) {
       options.applyThreads(settings.count(NODE_APPLY_THREADS));
     }
-    if (settings.has(NODE_REPAIR)) {
-      options.repair(settings.isOn(NODE_REPAIR));
+    options.repair(settings.isOn(NODE_REPAIR));
+    if (settings.has(NODE_STRICT)) {
+      options.strict(settings.isOn(NODE_STRICT));
     }
     if (settings.has(NODE_STATE_CHECK_INTERVAL)) {
       options.stateCheckInterval(settings.duration(NODE_STATE_CHECK_INTERVAL));

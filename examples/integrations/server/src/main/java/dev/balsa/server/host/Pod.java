@@ -9,7 +9,6 @@ import static dev.balsa.server.settings.Setting.PODS_ADDRESS;
 import static dev.balsa.server.settings.Setting.PODS_FOUNDERS;
 import static dev.balsa.server.settings.Setting.PODS_NAME;
 import static dev.balsa.server.settings.Setting.PODS_RETIRED_IDS;
-import static dev.balsa.server.settings.Setting.PRESET;
 import static dev.balsa.server.settings.SettingException.naming;
 import static dev.balsa.server.settings.SettingException.require;
 
@@ -68,9 +67,9 @@ final class Pod {
         "balsa.pods.address",
         "replaces balsa.id, balsa.members and balsa.join; remove them");
     require(
-        settings.isOn(settings.has(NODE_REPAIR) ? NODE_REPAIR : PRESET),
+        settings.isOn(NODE_REPAIR),
         "balsa.pods.address",
-        "needs balsa.preset=true or balsa.node.repair=true, so that an emptied pod can return");
+        "needs repair, so that an emptied pod can return; remove balsa.node.repair=false");
     return new Pod(settings, template);
   }
 

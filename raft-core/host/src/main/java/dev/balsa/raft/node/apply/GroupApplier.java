@@ -185,11 +185,7 @@ public final class GroupApplier<R> {
 
   /** Applies these entries; {@code awaited} says who waits for which, null if nobody. */
   void apply(List<Entry> entries, Proposal<R>[] awaited) {
-    // A single node may be allowed to halt later.
-    if (machine.given == 0
-        && durable == null
-        && (health.canHalt() || context.state.isSingleNode)
-        && machine.skipper() != null) {
+    if (machine.given == 0 && durable == null && health.canHalt() && machine.skipper() != null) {
       machine.loader.keepInitialState();
     }
     machine.given = entries.get(entries.size() - 1).index();

@@ -634,7 +634,6 @@ final class Recovery<R> {
     if (phase == Phase.APPLYING || suspension.halt() != null || machine.isFenced()) {
       waiting.close();
     }
-    health.onHalted(suspension.halt() != null);
     driver.onSuspensionChanged(phase != Phase.APPLYING);
     applier.onSuspensionChanged();
   }

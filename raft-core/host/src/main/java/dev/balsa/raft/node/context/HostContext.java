@@ -130,6 +130,9 @@ public final class HostContext {
   /** Whether the first election of a group needs the votes of all its founders. */
   public final boolean requiresAllFounders;
 
+  /** Which groups are asked to use strict mode. */
+  public final ClusterMode mode;
+
   /** The highest feature level that this host supports: the release's, except in tests. */
   public final int maxFeatureLevel;
 
@@ -155,6 +158,7 @@ public final class HostContext {
     this.snapshotPool = backgroundThreads > 1 ? new MailboxPool() : null;
     this.databasePool = backgroundThreads > 1 ? new MailboxPool() : null;
     this.requiresAllFounders = requiresAllFounders;
+    this.mode = new ClusterMode(options);
     this.machineRoot = machineRoot;
     this.databaseDisk = new DatabaseDisk(clock::nanoTime);
     this.migrationPause = new MigrationPause(clock, options.requestTimeout());

@@ -39,12 +39,6 @@ public final class HostState {
   /** Groups come and go at run time, so the host does not stop when its last one fails. */
   public volatile boolean outlivesGroups;
 
-  /** The host belongs to one {@code RaftNode}, and its user does not see it. */
-  public volatile boolean isSingleNode;
-
-  /** Its program has asked for a halt in place of the failure that would stop this node. */
-  public volatile boolean allowsHalt;
-
   /** Whether the log has named the release that this host runs. */
   public final AtomicBoolean reportedRelease = new AtomicBoolean();
 
@@ -64,7 +58,6 @@ public final class HostState {
   public final AtomicInteger healthyGroups = new AtomicInteger();
 
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
-  private final AtomicBoolean isFatalNotified = new AtomicBoolean();
   private final MemberId self;
   private final NodeListener listener;
   private final Mailbox control;
@@ -83,16 +76,9 @@ public final class HostState {
     if (failure.compareAndSet(null, reason)) {
       closing = true;
       LOG.error("member {} stops: {}", self, what, LogText.escape(cause));
-      notifyFatal(reason);
+      control.add(Task.of(() -> listener.onFatal(reason)));
       // Wakes the loops, which check for a failure first.
       loops.post(loop -> {});
-    }
-  }
-
-  /** Has the listener called, once. */
-  void notifyFatal(Throwable reason) {
-    if (isFatalNotified.compareAndSet(false, true)) {
-      control.add(Task.of(() -> listener.onFatal(reason)));
     }
   }
 

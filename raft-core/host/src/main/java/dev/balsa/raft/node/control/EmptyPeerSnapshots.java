@@ -36,7 +36,7 @@ public final class EmptyPeerSnapshots implements GroupPart {
     }
   }
 
-  /** Without the preset, a group whose founder is absent stays below that feature level. */
+  /** A later group whose founder is absent stays below that feature level. */
   private static boolean canMakeCheckpoints(Status status) {
     return CHECKPOINTS.isOn(status.membership().featureLevel())
         && status.membership().id().index() <= status.appliedIndex();

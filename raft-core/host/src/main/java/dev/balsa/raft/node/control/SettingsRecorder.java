@@ -81,7 +81,6 @@ public final class SettingsRecorder implements GroupPart {
   private final MachineControl control;
   private final MachineControl.Settings settings;
   private final Hooks hooks;
-  private final boolean strict;
 
   /** Forwarded commands that wait. Refusing them would be unsafe if one is a copy. */
   private final Queue<Propose> held = new ArrayDeque<>();
@@ -127,14 +126,22 @@ public final class SettingsRecorder implements GroupPart {
     this.control = control;
     this.settings = control.settingsControl().orElseThrow();
     this.hooks = hooks;
-    this.strict = context.options.strict();
+    var unused = asksForStrict(); // so that a group that starts next knows the mode of this one
     queries.answer(Topics.SETTINGS, this::onQuestion);
     core.beforeProposal(this::beforeProposal);
   }
 
+  private boolean asksForStrict() {
+    return context.mode.onGroup(settings);
+  }
+
+  private boolean wantsChange() {
+    return settings.wantsChange(asksForStrict());
+  }
+
   private void onQuestion(long from, byte[] question, Consumer<byte[]> reply) {
     if (question.length == 1 && question[0] == STATE) {
-      reply.accept(settings.statement(strict));
+      reply.accept(settings.statement(asksForStrict()));
     } else if (question.length == 1 && question[0] == CHANGED) {
       pollSoon();
       if (poll != null) {
@@ -185,7 +192,7 @@ public final class SettingsRecorder implements GroupPart {
 
   /** A command that came first would run without strict mode, and be replayed unchecked. */
   private boolean awaitsSettings() {
-    if (!(isStarting || settings.isNewGroup()) || !settings.wantsChange(strict)) {
+    if (!(isStarting || settings.isNewGroup()) || !wantsChange()) {
       return false;
     }
     Status status = core.status();
@@ -204,13 +211,14 @@ public final class SettingsRecorder implements GroupPart {
               && members.members().stream().allMatch(this::isUp);
       return isStarting;
     }
+    boolean strict = asksForStrict();
     if (strict && isLevelOpen && context.levels.own() == LevelsInUse.NONE) {
-      // The preset promises that apply can reject. Without settings a rejection would halt every
+      // In strict mode, apply can reject. Without settings a rejection would halt every
       // member, so a cluster's first group waits for its founders, as its first election did.
       holdEndsAt = group.ticks() + (long) HOLD_TIMEOUTS * context.options.electionTicks();
       return true;
     }
-    // An open level needs that of every founder. One that is down is worth a wait under the preset,
+    // An open level needs that of every founder. One that is down is worth a wait for strict mode,
     // or if other groups are likely to show its level.
     boolean waitsForAbsent =
         (strict || GROUP_SETTINGS.isOn(context.levels.own())) && group.ticks() < foundersDueAt;
@@ -229,7 +237,7 @@ public final class SettingsRecorder implements GroupPart {
 
   @Override
   public void beforeTick() {
-    if (!leads || !settings.wantsChange(strict)) {
+    if (!leads || !wantsChange()) {
       stop();
       dueAt = 0;
     } else if (poll != null || dueAt <= group.ticks()) {
@@ -330,7 +338,7 @@ public final class SettingsRecorder implements GroupPart {
 
   @Override
   public void onStatus(Status status) {
-    if (!settings.wantsChange(strict)) {
+    if (!wantsChange()) {
       return;
     }
     noteChanges(status);
@@ -357,7 +365,7 @@ public final class SettingsRecorder implements GroupPart {
     if (holdsOwn || !held.isEmpty() || poll != null) {
       return EACH_TICK;
     }
-    if (!leads || !settings.wantsChange(strict)) {
+    if (!leads || !wantsChange()) {
       return NEVER;
     }
     return dueAt <= group.ticks() ? EACH_TICK : dueAt;

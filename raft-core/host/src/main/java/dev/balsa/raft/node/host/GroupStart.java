@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.host;
 
+import static dev.balsa.raft.model.GatedFeature.STRICT_MODE_KEEPS_VALUES;
+
 import dev.balsa.raft.RawNode;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.Member;
@@ -18,6 +20,7 @@ import dev.balsa.raft.node.context.Addresses;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
+import dev.balsa.raft.node.context.LevelsInUse;
 import dev.balsa.raft.node.loop.GroupLoop;
 import dev.balsa.raft.node.loop.HostLoop;
 import dev.balsa.raft.node.peers.PeerGate;
@@ -224,11 +227,25 @@ public final class GroupStart {
       requireOwnDirectory(context, id, core.status().membership());
     }
 
+    if (origin.hasState() && context.options.strict() && isYoung(core.status().membership())) {
+      Optional.ofNullable(machine.control())
+          .flatMap(MachineControl::settingsControl)
+          .ifPresent(MachineControl.Settings::onImport);
+    }
+
     loop.peers().recover(id, log);
     if (core.status().membership().members().isEmpty()) {
       loop.peers().introduce(id, origin.contacts(id));
     }
     return new GroupLoop<>(context, loop, state.health, gate, core, machine, log);
+  }
+
+  /**
+   * A program names its import at every start, and may have crashed just after the first. A group
+   * at an older level, however, may have run commands without any settings.
+   */
+  private static boolean isYoung(Membership members) {
+    return !LevelsInUse.isDecided(members) || STRICT_MODE_KEEPS_VALUES.isOn(members.featureLevel());
   }
 
   /** Once for each host. With shards, the first group is the catalog, which has their version. */

@@ -95,7 +95,7 @@ final class GroupStarter {
     running.requireAbsent(id);
     GroupStart.Origin origin = originOf(id, machine, given);
     Found found = lookUp(id, origin, false);
-    storedLevels.beforeStart(found.log, machine);
+    storedLevels.beforeStart(found.log);
     Built<R> built = build(id, machine, origin, found);
     GroupLoop<R> group = built.group;
     try {
@@ -123,7 +123,7 @@ final class GroupStarter {
                   requireNotStopping();
                   GroupStart.Origin origin = originOf(operation.group, machine, given);
                   Found found = lookUp(operation.group, origin, mayReadmit);
-                  storedLevels.beforeStart(found.log, machine);
+                  storedLevels.beforeStart(found.log);
                   if (found.creation != null
                       && origin.isImmediate()
                       && !(machine instanceof DurableStateMachine)) {

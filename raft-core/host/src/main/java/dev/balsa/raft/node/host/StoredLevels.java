@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.host;
 
-import static dev.balsa.raft.model.GatedFeature.GROUP_DELETION;
-
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipCodec;
@@ -10,8 +8,6 @@ import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.LevelsInUse;
 import dev.balsa.raft.node.sched.HostLogger;
-import dev.balsa.raft.spi.MachineControl;
-import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -40,7 +36,7 @@ final class StoredLevels {
   }
 
   /** Reads them once, before the first group starts whose level may not be decided. */
-  void beforeStart(RecoveredLog log, StateMachine<?> machine) {
+  void beforeStart(RecoveredLog log) {
     Membership membership = latest(log);
     if (hasRead || (LevelsInUse.isDecided(membership) && membership.isBound())) {
       return;
@@ -53,21 +49,6 @@ final class StoredLevels {
       return; // only running groups count on such an engine
     }
     stored.stream().filter(id -> !isRunning.test(id)).forEach(this::read);
-    if (context.levels.own() == LevelsInUse.NONE
-        && !context.storage.deletedGroups().isEmpty()
-        && !needsLaterLevel(machine)) {
-      // A tombstone keeps no level, and proves only this one.
-      context.levels.recordOwn(GROUP_DELETION.level());
-    }
-  }
-
-  /**
-   * No release of the tombstone's level can run this program, and the program would not work at
-   * that level. A host without groups then counts as a new one.
-   */
-  private boolean needsLaterLevel(StateMachine<?> machine) {
-    MachineControl control = machine.machineControl().orElse(null);
-    return context.options.strict() || (control != null && control.supportedVersion() > 1);
   }
 
   private void read(long id) {

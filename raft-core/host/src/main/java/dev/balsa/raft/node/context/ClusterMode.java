@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.context;
+
+import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.spi.MachineControl;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Decides for which typed groups this host asks for strict mode.
+ *
+ * <p>A new cluster is strict. Strict mode changes what commands do, so a group that has run without
+ * it changes only on the user's word, and a later group takes the mode of the groups that this host
+ * has run. If they differ, it is strict.
+ *
+ * <p><b>Threads.</b> Any.
+ */
+@NullMarked
+public final class ClusterMode {
+  private final boolean isAllowed;
+  private final boolean isAdopted;
+  private volatile boolean hasStrictGroup;
+  private volatile boolean hasOtherGroup;
+
+  ClusterMode(NodeOptions options) {
+    this.isAllowed = options.strict();
+    this.isAdopted = options.strict() && options.adoptStrictMode();
+  }
+
+  /** Notes the mode of one of this host's groups, and returns whether to ask for strict mode. */
+  public boolean onGroup(MachineControl.Settings group) {
+    boolean isNew = group.isNewGroup() || group.isNewImport();
+    // The flags are shared by all loops, so each is written only once.
+    if (group.isStrict()) {
+      if (!hasStrictGroup) {
+        hasStrictGroup = true;
+      }
+    } else if (!isNew && !hasOtherGroup) {
+      hasOtherGroup = true;
+    }
+    // A group that had to take commands before a founder arrived has recorded nothing yet.
+    return isAdopted
+        || (isAllowed && !group.isRecorded() && (hasStrictGroup || (isNew && !hasOtherGroup)));
+  }
+
+  /** Whether a group that is created now will be strict, as far as this host decides that. */
+  public boolean isStrictForNewGroups() {
+    return isAdopted || (isAllowed && (hasStrictGroup || !hasOtherGroup));
+  }
+}
