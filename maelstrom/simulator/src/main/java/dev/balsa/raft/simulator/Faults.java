@@ -86,9 +86,12 @@ public final class Faults {
    *
    * <p>Runs that each lack most kinds of faults find more than runs that have a little of
    * everything: one fault hides another (Groce and others, "Swarm testing", 2012).
+   *
+   * <p>Half of the seeds turn repair off. Only those have lying disks and stray writes, which
+   * repair cannot detect.
    */
   public static Faults swarm() {
-    return swarm(kind -> true);
+    return swarm(kind -> true).withRepairIn(50);
   }
 
   /**
@@ -96,7 +99,7 @@ public final class Faults {
    * takes their place.
    */
   static Faults swarmOfFixedSize() {
-    return swarm(kind -> !kind.changesMembership());
+    return swarm(kind -> !kind.changesMembership()).withRepairIn(50);
   }
 
   private static Faults swarm(Predicate<FaultKind> isWanted) {
@@ -405,16 +408,36 @@ public final class Faults {
     return firstLevel;
   }
 
-  /** With repair in every second seed. Only then can a power cut reorder the writes of a quorum. */
-  Faults withRepairInHalf() {
-    return with(mix.with(50, Feature.REPAIR));
+  /**
+   * With repair, which is the library's default, in this share of the seeds. Only then can a power
+   * cut reorder the writes of a quorum. Repair assumes that disks do not lie.
+   */
+  Faults withRepairIn(int percent) {
+    Mix repairs = mix.with(percent, Feature.REPAIR);
+    Plan fitting =
+        (seed, nanos) -> {
+          boolean isOn = repairs.draw(seed).contains(Feature.REPAIR);
+          return plan.draw(seed, nanos).filter(one -> !(isOn && one.kind().isUndetectable()));
+        };
+    return with(enabled.and(kind -> percent < 100 || !kind.isUndetectable()), fitting)
+        .with(repairs);
   }
 
-  /** With the preset in every seed. It includes repair, which assumes that disks do not lie. */
+  /**
+   * With repair in three of four seeds, unless these faults have made their own choice. The further
+   * groups of a focus run only without it, as do disks that lie.
+   */
+  Faults withDefaults() {
+    return mix.percent().containsKey(Feature.REPAIR)
+            || focus != Focus.NONE
+            || enabled().stream().anyMatch(FaultKind::isUndetectable)
+        ? this
+        : withRepairIn(75);
+  }
+
+  /** With the preset and repair in every seed. */
   Faults withPreset() {
-    Predicate<FaultKind> fits = kind -> !kind.isUndetectable();
-    Plan fitting = (seed, nanos) -> plan.draw(seed, nanos).filter(one -> fits.test(one.kind()));
-    return with(enabled.and(fits), fitting).with(mix.with(100, Feature.PRESET));
+    return with(mix.with(100, Feature.PRESET)).withRepairIn(100);
   }
 
   private Faults with(Predicate<FaultKind> kinds, Plan strikes) {

@@ -87,7 +87,7 @@ public record Profile(String name, String story, int members, Duration duration,
               "power-cuts in which some unsynced writes survive",
               3,
               MINUTE,
-              Faults.tornPowerCuts().withRepairInHalf()),
+              Faults.tornPowerCuts()),
           of("leader-isolated", "the leader is isolated", 5, FaultKind.LOST_LEADER),
           of(
               "leader-rejoins",
@@ -153,7 +153,7 @@ public record Profile(String name, String story, int members, Duration duration,
               "all members lose power at any I/O",
               3,
               MINUTE,
-              Faults.all(FaultKind.TORN_POWER_CUT).withRepairInHalf()),
+              Faults.all(FaultKind.TORN_POWER_CUT)),
           of("rolling-kills", "members are killed one after the other", 5, FaultKind.ROLLING_KILL)
               .lasting(Duration.ofMinutes(10)),
           of("leader-paused", "the leader is paused for 30 seconds", 3, FaultKind.LONG_PAUSE),
@@ -573,6 +573,11 @@ public record Profile(String name, String story, int members, Duration duration,
               3,
               HALF_MINUTE,
               Faults.corruptMetadata()));
+
+  /** Faults that say nothing about repair get it in most seeds, as the library has by default. */
+  public Profile {
+    faults = faults.withDefaults();
+  }
 
   private static Profile of(String name, String story, int members, FaultKind... kinds) {
     return new Profile(name, story, members, MINUTE, Faults.all(kinds));

@@ -175,8 +175,8 @@ public final class Simulation<R> {
   }
 
   /**
-   * Runs every seed with the preset: strict mode, repair, and a state check every 3 s. Off by
-   * default. Lying disks and stray writes, which repair cannot detect, are then not injected.
+   * Runs every seed with the preset's four apply threads, and with repair. Off by default. Lying
+   * disks and stray writes, which repair cannot detect, are then not injected.
    */
   public Simulation<R> preset() {
     hasPreset = true;

@@ -99,10 +99,11 @@ public abstract class Cluster<M extends Machine> {
       // Above three of the longest election timeouts, and below many crashes and partitions.
       options.preVote(true).checkQuorum(true).replaceAfter(Duration.ofSeconds(2));
     }
-    // The preset's own interval would never end within a run.
     if (features.contains(Feature.PRESET)) {
-      options.stateCheckInterval(Duration.ofSeconds(3)).preset();
+      options.preset();
     }
+    // The default interval would never end within a run.
+    options.stateCheckInterval(Duration.ofSeconds(3));
     return options.earlyStateCheckInterval(
         Duration.ofSeconds(features.contains(Feature.EARLY_CHECKS) ? 1 : 0));
   }
