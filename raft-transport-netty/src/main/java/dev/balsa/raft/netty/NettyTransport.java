@@ -24,7 +24,6 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
-import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -42,6 +41,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import javax.net.ssl.X509TrustManager;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -546,8 +546,8 @@ public final class NettyTransport implements Transport {
   }
 
   @Override
-  public List<X509Certificate> peerAuthorities() {
-    return tls == null ? List.of() : tls.authorities();
+  public Optional<X509TrustManager> peerTrust() {
+    return tls == null ? Optional.empty() : Optional.of(tls.trust());
   }
 
   @Override

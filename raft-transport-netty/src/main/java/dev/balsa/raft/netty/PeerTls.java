@@ -6,7 +6,6 @@ import dev.balsa.raft.netty.address.CertificateHosts;
 import dev.balsa.raft.netty.address.Hosts;
 import dev.balsa.raft.netty.support.NettyVersions;
 import dev.balsa.raft.netty.tls.Certificates;
-import dev.balsa.raft.tls.pem.Authorities;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandler;
@@ -16,7 +15,6 @@ import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
-import java.util.List;
 import java.util.concurrent.Executor;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -26,6 +24,7 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509TrustManager;
 
 /**
  * TLS between members: both sides prove who they are. A member's certificate is for the host at
@@ -71,9 +70,8 @@ final class PeerTls {
     }
   }
 
-  /** The CAs that are trusted now. */
-  List<X509Certificate> authorities() {
-    return Authorities.of(certificates.trustManager());
+  X509TrustManager trust() {
+    return certificates.trustManager();
   }
 
   /** For a connection that was made to us. */

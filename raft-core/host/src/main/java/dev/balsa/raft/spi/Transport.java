@@ -11,11 +11,11 @@ import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.MemberId;
 import java.io.IOException;
-import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
+import javax.net.ssl.X509TrustManager;
 
 /**
  * Carries messages between members: unreliable, like the network under it. Messages to one peer
@@ -216,11 +216,11 @@ public interface Transport extends AutoCloseable {
   }
 
   /**
-   * The certificate authorities whose certificates this transport accepts from members; none by
-   * default. A remote port refuses to trust them for clients. Called by any thread.
+   * Validates the members' certificates; empty without TLS, which is the default. A remote port
+   * refuses to trust the same certificate authorities for clients. Called by any thread.
    */
-  default List<X509Certificate> peerAuthorities() {
-    return List.of();
+  default Optional<X509TrustManager> peerTrust() {
+    return Optional.empty();
   }
 
   @Override

@@ -64,6 +64,7 @@ public final class Certificates {
   private final boolean checksClientHost;
   private final PeerCheck peerCheck;
   private final RevocationLists revocations;
+  private final TrustedAuthorities trusted = new TrustedAuthorities();
   private List<FileStamp> stamps;
   private boolean hasReloadFailed;
   private Loaded current;
@@ -88,6 +89,7 @@ public final class Certificates {
     this.peerCheck =
         new PeerCheck(
             authenticatesPeers ? () -> current().trust : null,
+            trusted,
             revocations,
             builder.commonNames,
             builder.hosts);
@@ -234,6 +236,7 @@ public final class Certificates {
     }
     try {
       X509ExtendedTrustManager trust = trustManagerOf(authorities);
+      trusted.adopt(trust, authorities);
       current =
           new Loaded(current.number, current.keys, current.clientKeys, trust, current.expires);
     } catch (IOException e) {
@@ -254,12 +257,17 @@ public final class Certificates {
     X509Certificate[] believed = authorities == null ? null : PemFiles.certificates(authorities);
     try {
       X509ExtendedKeyManager keys = Managers.keys(OWN, own);
-      return new Loaded(
-          number,
-          keys,
-          clientKey == null ? keys : Managers.keys(CLIENT, client),
-          authenticatesPeers ? Managers.trust(believed) : null,
-          Collections.min(List.of(own.expires(), client.expires())));
+      Loaded loaded =
+          new Loaded(
+              number,
+              keys,
+              clientKey == null ? keys : Managers.keys(CLIENT, client),
+              authenticatesPeers ? Managers.trust(believed) : null,
+              Collections.min(List.of(own.expires(), client.expires())));
+      if (authenticatesPeers) {
+        trusted.adopt(loaded.trust, authorities);
+      }
+      return loaded;
     } catch (GeneralSecurityException e) {
       throw new IOException("cannot use " + certificate + " and " + key, e);
     }

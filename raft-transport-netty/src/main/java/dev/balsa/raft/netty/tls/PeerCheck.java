@@ -2,10 +2,12 @@
 package dev.balsa.raft.netty.tls;
 
 import dev.balsa.raft.netty.address.CertificateHosts;
+import dev.balsa.raft.tls.pem.Authorities;
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -16,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Validates the other side's certificate: its chain, its revocation and its names. */
 @NullMarked
-final class PeerCheck extends X509ExtendedTrustManager {
+final class PeerCheck extends X509ExtendedTrustManager implements Authorities.Reloading {
   /** One attribute of an RFC 2253 name. Anchored, so that a value cannot pose as an attribute. */
   private static final Pattern ATTRIBUTE =
       Pattern.compile("\\G([^=]+)=((?:[^,+\\\\]++|\\\\.)*+)[,+]?", Pattern.DOTALL);
@@ -26,6 +28,7 @@ final class PeerCheck extends X509ExtendedTrustManager {
   }
 
   private final @Nullable Supplier<X509ExtendedTrustManager> chains;
+  private final TrustedAuthorities trusted;
   private final @Nullable RevocationLists revocations;
   private final List<String> commonNames;
   private final List<String> hosts;
@@ -37,10 +40,12 @@ final class PeerCheck extends X509ExtendedTrustManager {
    */
   PeerCheck(
       @Nullable Supplier<X509ExtendedTrustManager> chains,
+      TrustedAuthorities trusted,
       @Nullable RevocationLists revocations,
       List<String> commonNames,
       List<String> hosts) {
     this.chains = chains;
+    this.trusted = trusted;
     this.revocations = revocations;
     this.commonNames = commonNames;
     this.hosts = hosts;
@@ -120,5 +125,15 @@ final class PeerCheck extends X509ExtendedTrustManager {
   @Override
   public X509Certificate[] getAcceptedIssuers() {
     return chains == null ? new X509Certificate[0] : chains.get().getAcceptedIssuers();
+  }
+
+  @Override
+  public List<X509Certificate> loadedAuthorities() {
+    return trusted.current();
+  }
+
+  @Override
+  public void refuseAuthorities(Predicate<List<X509Certificate>> isShared) {
+    trusted.refuse(isShared);
   }
 }
