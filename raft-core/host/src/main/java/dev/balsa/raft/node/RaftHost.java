@@ -31,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
+import javax.net.ssl.X509TrustManager;
 
 /**
  * Runs any number of Raft groups over one log engine and one transport.
@@ -379,6 +380,14 @@ public final class RaftHost implements AutoCloseable {
    */
   public CompletableFuture<Map<Long, String>> unhealthyReplicas(long group, Set<Long> hosts) {
     return host.recovery().unhealthy(group, hosts);
+  }
+
+  /**
+   * What validates the members' certificates; empty without TLS. A port for clients must trust none
+   * of its certificate authorities, or a client could act as a member. For any thread.
+   */
+  public Optional<X509TrustManager> peerTrust() {
+    return context.transport.peerTrust();
   }
 
   /** Whether this is the host itself, or a peer to which its transport could send a message now. */
