@@ -66,24 +66,13 @@ final class FrozenScenario implements Scenario {
     assertThat(freeze.onExit().join().exitValue()).as("freeze printed %s", output).isZero();
     Files.delete(tool);
 
-    int next = version + 1;
-    Path machine = project.folder().resolve(SOURCES + "SampleMachine.java");
-    Files.writeString(
-        machine,
-        Files.readString(machine)
-            .replaceFirst("(onHand\\(\\) \\+ quantity).*;", "$1 * " + next + ";"));
-    Path migrations = project.folder().resolve(GeneratedServer.RESOURCES).resolve("db/migration");
-    Files.writeString(
-        migrations.resolve("V%d__add_note.sql".formatted(next)),
-        "ALTER TABLE stock ADD COLUMN note_%d TEXT;\n".formatted(next));
+    Path folder = project.folder();
+    GeneratedProject.writeVersion(
+        version + 1, folder.resolve(SOURCES), folder.resolve(GeneratedServer.RESOURCES));
   }
 
   private void restock(String item, int expectedVersion) {
-    int onHand = 10 * expectedVersion;
-    // Stored first, so that it is checked first. A repeated call would restore a lost command.
-    answers.put("on-hand " + item, "" + onHand);
-    answers.record(
-        first, "call %1$s Restock %1$s 10".formatted(item), ".*onHand=%d,.*".formatted(onHand));
+    GeneratedProject.restock(first, answers, item, expectedVersion);
   }
 
   private void raiseTo(int version) {

@@ -53,8 +53,34 @@ final class GeneratedProject {
     assertThat(git.onExit().join().exitValue()).as("git show %s", template).isZero();
   }
 
+  /** Edits the sources, so that this version multiplies each restocked quantity by its number. */
+  static void writeVersion(int version, Path sources, Path resources) throws IOException {
+    Path machine = sources.resolve("SampleMachine.java");
+    Files.writeString(
+        machine,
+        Files.readString(machine)
+            .replaceFirst("(onHand\\(\\) \\+ quantity).*;", "$1 * " + version + ";"));
+    Files.writeString(
+        resources.resolve("db/migration/V%d__add_note.sql".formatted(version)),
+        "ALTER TABLE stock ADD COLUMN note_%d TEXT;\n".formatted(version));
+  }
+
+  /** Restocks a new item, checks which version has run, and stores the answers. */
+  static void restock(ServiceMember member, Answers answers, String item, int expectedVersion) {
+    int onHand = 10 * expectedVersion;
+    // Stored first, so that it is checked first. A repeated call would restore a lost command.
+    answers.put("on-hand " + item, "" + onHand);
+    answers.record(
+        member, "call %1$s Restock %1$s 10".formatted(item), ".*onHand=%d,.*".formatted(onHand));
+  }
+
   /** Compiles the sources against this build, and starts the members on it. */
   void startAll(Build build, List<ServiceMember> members) throws IOException {
+    compile(build);
+    start(build, members);
+  }
+
+  void compile(Build build) throws IOException {
     String jars = build.classPath("jdbc", "server");
     List<String> javac = new ArrayList<>(List.of("-proc:none", "-cp", jars, "-d", "" + folder));
     try (Stream<Path> files = Files.walk(folder)) {
@@ -65,6 +91,10 @@ final class GeneratedProject {
                 .run(null, null, null, javac.toArray(String[]::new)))
         .as("javac against %s", build)
         .isZero();
+  }
+
+  void start(Build build, List<ServiceMember> members) throws IOException {
+    String jars = build.classPath("jdbc", "server");
     for (ServiceMember member : members) {
       member.start(
           build,

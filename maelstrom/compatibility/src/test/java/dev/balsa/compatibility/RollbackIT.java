@@ -19,7 +19,10 @@ class RollbackIT {
   static Stream<Arguments> archives() {
     return Build.builtSince(0)
         .flatMap(
-            release -> StoredData.of(release).stream().map(data -> Arguments.of(release, data)));
+            release ->
+                StoredData.of(release).stream()
+                    .filter(StoredData::isRolledBack)
+                    .map(data -> Arguments.of(release, data)));
   }
 
   @ParameterizedTest
@@ -31,7 +34,7 @@ class RollbackIT {
       scenario.verify(Build.THIS_JVM, 1);
       scenario.fill(Build.CURRENT, 2);
       RecordKinds.assertAllowed(
-          RecordKinds.below(home, data.hasTypedEntries()), release.featureLevel());
+          RecordKinds.below(home, data.hasTypedEntries(release)), release.featureLevel());
       scenario.verify(release, 2);
       scenario.finishRollback();
     }

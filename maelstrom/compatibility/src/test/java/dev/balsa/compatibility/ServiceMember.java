@@ -2,6 +2,7 @@
 package dev.balsa.compatibility;
 
 import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
+import static dev.balsa.raft.waiting.Waits.await;
 import static dev.balsa.raft.waiting.Waits.awaitNonNull;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -65,6 +66,21 @@ final class ServiceMember {
       addresses.add(FreePorts.address());
     }
     return addresses;
+  }
+
+  /** Asks the group's leader to transfer its leadership, until the target leads. */
+  static void moveLeader(long group, List<ServiceMember> members, ServiceMember target) {
+    String leads = "leads " + group;
+    await(
+        target + " as the leader of group " + group,
+        () -> {
+          for (ServiceMember member : members) {
+            if (member.isUp() && !member.equals(target) && member.call(leads).equals("true")) {
+              member.attempt("transfer " + group + " " + target.id());
+            }
+          }
+          return target.call(leads).equals("true");
+        });
   }
 
   int id() {

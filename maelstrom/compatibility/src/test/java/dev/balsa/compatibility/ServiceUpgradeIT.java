@@ -164,16 +164,7 @@ class ServiceUpgradeIT {
 
   private void moveLeadersTo(ServiceMember target) {
     for (ServiceClient client : clients) {
-      String leads = "leads " + client.group();
-      await(
-          target + " as the leader of group " + client.group(),
-          () -> {
-            running()
-                .filter(member -> !member.equals(target) && member.call(leads).equals("true"))
-                .forEach(
-                    leader -> leader.attempt("transfer " + client.group() + " " + target.id()));
-            return target.call(leads).equals("true");
-          });
+      ServiceMember.moveLeader(client.group(), members, target);
       client.writeEveryKindOfEntry();
     }
   }

@@ -28,7 +28,17 @@ enum StoredData {
   CONVERTED(Build.RELEASE_339CF3B4, ConvertedScenario.class),
   DIVIDED(Build.RELEASE_9A140618, DividedScenario.class),
   GENERATED(Build.RELEASE_310E9850, GeneratedScenario.class),
-  FROZEN(Build.RELEASE_FFD1AF3B, FrozenScenario.class);
+  FROZEN(Build.RELEASE_FFD1AF3B, FrozenScenario.class),
+  KEPT(Build.RELEASE_327828EA, KeptScenario.class),
+  PLAIN(PlainScenario.class, Build.RELEASE_1A2188A8, Build.RELEASE_327828EA),
+  PENDING(PendingScenario.class, Build.RELEASE_327828EA),
+  TAILS(
+      TailScenario.class,
+      Build.RELEASE_8B1A292,
+      Build.RELEASE_C2F0D16D,
+      Build.RELEASE_1A2188A8,
+      Build.RELEASE_D34FCF15,
+      Build.RELEASE_7E802C14);
 
   /**
    * Files that name paths, such as text logs, compiled classes, and the native library that the
@@ -37,12 +47,20 @@ enum StoredData {
   private static final Pattern LEFT_OUT =
       Pattern.compile("LOG(\\.old.*)?|.*\\.(out|class|trace\\.db)|backup-folder|librocksdb.*");
 
-  private final Build firstRelease;
+  private final List<Build> releases;
   private final Class<? extends Scenario> type;
 
+  /** A scenario of this release and all later ones. */
   StoredData(Build firstRelease, Class<? extends Scenario> type) {
     this.type = type;
-    this.firstRelease = firstRelease;
+    this.releases =
+        Build.releases().stream().filter(each -> each.compareTo(firstRelease) >= 0).toList();
+  }
+
+  /** A scenario of these releases only. */
+  StoredData(Class<? extends Scenario> type, Build... releases) {
+    this.type = type;
+    this.releases = List.of(releases);
   }
 
   /** Writes a release's archives. Arguments: {@code COMMIT [SCENARIO...]}. */
@@ -65,7 +83,7 @@ enum StoredData {
   }
 
   static List<StoredData> of(Build release) {
-    return Stream.of(values()).filter(data -> data.firstRelease.compareTo(release) <= 0).toList();
+    return Stream.of(values()).filter(data -> data.releases.contains(release)).toList();
   }
 
   Scenario scenario(Build release, Path home, StoredPorts ports) throws IOException {
@@ -80,6 +98,10 @@ enum StoredData {
       case CONVERTED -> new ConvertedScenario(release, home, ports.addresses(2));
       case GENERATED -> new GeneratedScenario(release, home, ports.addresses(2));
       case FROZEN -> new FrozenScenario(release, home, ports.addresses(2));
+      case KEPT -> new KeptScenario(release, home, ports.addresses(1));
+      case PLAIN -> new PlainScenario(release, home, ports.addresses(1));
+      case PENDING -> new PendingScenario(home, ports.addresses(3));
+      case TAILS -> new TailScenario(release, home, ports.addresses(3));
       case DIVIDED -> new DividedScenario(release, home, ports.addresses(2));
     };
   }
@@ -90,8 +112,13 @@ enum StoredData {
         .noneMatch(method -> method.getName().equals("finishUpgrade") && method.isDefault());
   }
 
-  boolean hasTypedEntries() {
-    return this != LOG && this != KV;
+  /** The first start makes the tails equal, so a rollback would show nothing about them. */
+  boolean isRolledBack() {
+    return this != TAILS;
+  }
+
+  boolean hasTypedEntries(Build release) {
+    return this != LOG && this != KV && release != Build.RELEASE_8B1A292;
   }
 
   void unpack(Build release, Path home) throws IOException {

@@ -32,6 +32,7 @@ class StoredDataIT {
   private static boolean isCheckedByRollback(Build release, StoredData data) {
     return Boolean.getBoolean("balsa.rollback")
         && Build.builtSince(0).anyMatch(release::equals)
+        && data.isRolledBack()
         && !data.hasUpgradeSteps();
   }
 
@@ -54,7 +55,7 @@ class StoredDataIT {
     for (StoredData data : StoredData.of(release)) {
       Path directory = home.resolve(data.toString());
       data.unpack(release, directory);
-      kinds.addAll(RecordKinds.below(directory, data.hasTypedEntries()));
+      kinds.addAll(RecordKinds.below(directory, data.hasTypedEntries(release)));
     }
     assertThat(kinds).containsAll(RecordKinds.requiredAt(release.featureLevel()));
     RecordKinds.assertAllowed(kinds, release.featureLevel());

@@ -13,6 +13,7 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletionException;
 
@@ -25,6 +26,9 @@ import java.util.concurrent.CompletionException;
 public final class GeneratedServer {
   /** The folder of the project's classes and resources. */
   public static final String PROJECT = "project";
+
+  /** The packaged project, which replaces that folder if it exists. */
+  public static final String JAR = "service.jar";
 
   /** Where a project with Maven's layout has its resources. */
   public static final String RESOURCES = "src/main/resources";
@@ -48,7 +52,11 @@ public final class GeneratedServer {
   @SuppressWarnings("unchecked") // the project's types are not known here
   public static void run(String[] arguments, InputStream in, PrintStream out) throws Exception {
     Path folder = Path.of(arguments[1]).resolveSibling(PROJECT);
-    URL[] classes = {folder.toUri().toURL(), folder.resolve(RESOURCES).toUri().toURL()};
+    Path jar = folder.resolveSibling(JAR);
+    URL[] classes =
+        Files.exists(jar)
+            ? new URL[] {jar.toUri().toURL()}
+            : new URL[] {folder.toUri().toURL(), folder.resolve(RESOURCES).toUri().toURL()};
     try (URLClassLoader project = new URLClassLoader(classes)) {
       var protocol =
           (Protocol<Object, Object, Object, Object>)
