@@ -36,7 +36,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The packages that each release exports are still there, binary and source compatible. */
+/**
+ * The packages that each release exports are still there, binary and source compatible, apart from
+ * the {@link AcceptedBreaks}.
+ */
 class ApiCompatibilityIT {
   static Stream<Arguments> artifacts() {
     return Build.builtSince(0)
@@ -63,7 +66,8 @@ class ApiCompatibilityIT {
     assertCompatible(
         compare(released, release.libraries(), current, Build.CURRENT.libraries(), exported),
         exported,
-        artifact + " since " + release);
+        artifact,
+        release);
   }
 
   static Stream<Build> releasesWithFeatureTable() {
@@ -124,13 +128,11 @@ class ApiCompatibilityIT {
 
   /** The first jar of each class path holds the package. */
   private static void assertPackageIsCompatible(
-      String name, Build release, List<Path> released, List<Path> current) {
+      String name, Build release, List<Path> released, List<Path> current) throws IOException {
     Set<String> api = Set.of(name);
     assertThat(module(current.get(0)).name()).isEqualTo(module(released.get(0)).name());
     assertCompatible(
-        compare(released.get(0), released, current.get(0), current, api),
-        api,
-        name + " since " + release);
+        compare(released.get(0), released, current.get(0), current, api), api, name, release);
   }
 
   @ParameterizedTest
@@ -183,7 +185,8 @@ class ApiCompatibilityIT {
   }
 
   private static void assertCompatible(
-      List<JApiClass> compared, Set<String> exported, String what) {
+      List<JApiClass> compared, Set<String> exported, String artifact, Build release)
+      throws IOException {
     List<JApiClass> types =
         compared.stream()
             .filter(type -> type.getChangeStatus() != JApiChangeStatus.NEW)
@@ -193,9 +196,18 @@ class ApiCompatibilityIT {
     assertThat(types.stream().map(ApiCompatibilityIT::packageOf))
         .as("packages compared")
         .hasSameElementsAs(exported);
-    assertThat(types.stream().flatMap(type -> breaks(type).stream()))
-        .as("incompatible changes in %s; see docs/5-reference/compatibility.md", what)
+    List<String> found = types.stream().flatMap(type -> breaks(type).stream()).toList();
+    List<String> accepted = AcceptedBreaks.read().in(exported);
+    assertThat(found.stream().filter(change -> !accepted.contains(change)))
+        .as(
+            "incompatible changes in %s since %s; see 'Accepted breaks' in maelstrom/compatibility/README.md",
+            artifact, release)
         .isEmpty();
+    if (release == Build.newestRelease()) {
+      assertThat(accepted.stream().filter(change -> !found.contains(change)))
+          .as("lines of accepted-breaks.txt that name no change since %s; delete them", release)
+          .isEmpty();
+    }
   }
 
   private static List<JApiClass> compare(

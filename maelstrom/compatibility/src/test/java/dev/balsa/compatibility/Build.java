@@ -57,6 +57,10 @@ enum Build {
     return Stream.of(values()).filter(Build::isRelease).toList();
   }
 
+  static Build newestRelease() {
+    return releases().get(releases().size() - 1);
+  }
+
   /**
    * The releases from this level on that this run can start: the oldest and the newest, or all with
    * {@code .ci/compatibility --extended}.
@@ -64,7 +68,7 @@ enum Build {
   static Stream<Build> builtSince(int level) {
     List<Build> all = releases();
     List<Build> built =
-        Boolean.getBoolean("balsa.extended") ? all : List.of(all.get(0), all.get(all.size() - 1));
+        Boolean.getBoolean("balsa.extended") ? all : List.of(all.get(0), newestRelease());
     return built.stream().filter(release -> release.featureLevel >= level);
   }
 
@@ -84,6 +88,17 @@ enum Build {
 
   private Path root() {
     return isRelease() ? Project.root().resolve("target/released").resolve(commit) : Project.root();
+  }
+
+  /** The text of a release's README, its manual and its examples' pages. */
+  String manual() throws IOException {
+    StringBuilder text = new StringBuilder();
+    try (Stream<Path> files = Files.walk(root())) {
+      for (Path page : files.filter(file -> file.toString().endsWith(".md")).toList()) {
+        text.append(Files.readString(page)).append('\n');
+      }
+    }
+    return text.toString();
   }
 
   /** A file of the module that holds these tests. */
