@@ -47,7 +47,9 @@ enum StoredData {
   private static final Pattern LEFT_OUT =
       Pattern.compile("LOG(\\.old.*)?|.*\\.(out|class|trace\\.db)|backup-folder|librocksdb.*");
 
+  @SuppressWarnings("ImmutableEnumChecker") // unmodifiable
   private final List<Build> releases;
+
   private final Class<? extends Scenario> type;
 
   /** A scenario of this release and all later ones. */
