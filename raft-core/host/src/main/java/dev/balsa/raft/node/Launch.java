@@ -63,6 +63,15 @@ final class Launch {
     joinTimeout = timeout;
   }
 
+  /** Replaces all options. */
+  void replaceOptions(NodeOptions replacement) {
+    if (options.adoptStrictMode() && !replacement.adoptStrictMode()) {
+      throw new IllegalArgumentException(
+          "options(NodeOptions) replaces all options, and would undo the preset; call preset() after it, or use options(o -> ...)");
+    }
+    options = replacement;
+  }
+
   void changeOptions(Consumer<NodeOptions.Builder> changes) {
     NodeOptions.Builder builder = options.toBuilder();
     changes.accept(builder);

@@ -638,7 +638,9 @@ public record NodeOptions(
         strict,
         stateCheckInterval,
         automaticSkipsPerMinute,
-        Duration.ZERO);
+        DEFAULT_CHECK_INTERVAL.equals(stateCheckInterval)
+            ? DEFAULT_EARLY_CHECK_INTERVAL
+            : Duration.ZERO);
   }
 
   /**

@@ -159,7 +159,7 @@ public final class RaftHostBuilder {
 
   /** Replaces all options, including {@code balanceLeaders}, which is on by default here. */
   public RaftHostBuilder options(NodeOptions options) {
-    launch.options = options;
+    launch.replaceOptions(options);
     return this;
   }
 

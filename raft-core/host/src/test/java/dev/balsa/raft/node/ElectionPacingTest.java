@@ -115,6 +115,7 @@ class ElectionPacingTest {
   @Test
   void groupsWithoutAQuorumDoNotKeepTheOthersFromElecting() {
     TestCluster cluster = new TestCluster(3, 200, options -> {});
+    cluster.foundByMajority();
     cluster.crash(3);
     for (long id = 1; id < 200; id++) {
       CompletableFuture<?> unused = cluster.member(2).host.stopGroup(id);

@@ -63,6 +63,7 @@ class FeatureLevelRaiseTest {
 
   @Test
   void aNewClusterWaitsForItsLastFounder() {
+    cluster.foundByMajority();
     cluster.crash(3);
     assertThat(level()).isZero();
     cluster.start(3);
@@ -134,6 +135,7 @@ class FeatureLevelRaiseTest {
 
   @Test
   void aNewClusterReachesTheNewestLevelWhateverRestartsBeforeItsLastFounderArrives() {
+    cluster.foundByMajority();
     cluster.crash(3);
     assertThat(level()).isZero();
     restart(1, NEWEST);

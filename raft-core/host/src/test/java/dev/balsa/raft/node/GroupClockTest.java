@@ -41,10 +41,11 @@ class GroupClockTest {
     network = MemoryNetwork.turnedByHand();
     nanos = 0;
     member = new TestMember(1, TestCluster.disk(1, SELF.incarnation()));
+    member.foundsByMajority = true; // or it would be busy until it has seen the founding
     member.start(
         () -> nanos,
         network.transport("a"),
-        NodeOptions.DEFAULTS,
+        NodeOptions.builder().repair(false).build(),
         Members.of("1=a", "2=b", "3=c"),
         1);
     peer = network.transport("b");

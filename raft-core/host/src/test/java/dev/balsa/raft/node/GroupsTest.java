@@ -146,7 +146,7 @@ class GroupsTest {
   /** An emptied directory under an old id: refused by the others, and it says why and stops. */
   @Test
   void aMemberWhoseDiskWasEmptiedIsRefusedAndStops() {
-    TestCluster cluster = TestCluster.ofThree();
+    TestCluster cluster = new TestCluster(3, 1, options -> options.repair(false));
     cluster.leader();
     cluster.tick(30);
     TestMember wiped = cluster.follower();
@@ -163,7 +163,7 @@ class GroupsTest {
 
   @Test
   void aMemberOfAnotherClusterIsRefusedAndStops() {
-    TestCluster cluster = TestCluster.ofThree();
+    TestCluster cluster = new TestCluster(3, 1, options -> options.repair(false));
     TestMember leader = cluster.leader();
     TestMember stray = cluster.follower();
     cluster.crash(stray.id);

@@ -482,8 +482,10 @@ class LostStateTest {
   @ValueSource(booleans = {false, true})
   void peersAtLevelZeroGetNoReplacementMessage(boolean isFormerGroup) throws IOException {
     cluster = new TestCluster(3, 1, options -> options.repair(true));
+    cluster.foundByMajority();
     // Nothing has been delivered yet, so the group is new and binds no member.
     TestMember replaced = cluster.member(3);
+    replaced.foundsByMajority = false;
     empty(replaced);
     replaced.disk.store(DirectoryState.NEW.replacing(List.of(isFormerGroup ? 1L : 2L)));
     List<Message> sent = new ArrayList<>();
@@ -508,6 +510,8 @@ class LostStateTest {
     cluster.cutOff(3);
     empty(cluster.member(1));
     empty(cluster.member(2));
+    cluster.member(1).foundsByMajority = true;
+    cluster.member(2).foundsByMajority = true;
     cluster.start(1);
     cluster.start(2);
     // They elect a leader, whose entry is never acknowledged.

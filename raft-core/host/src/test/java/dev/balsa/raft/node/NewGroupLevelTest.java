@@ -32,6 +32,7 @@ class NewGroupLevelTest {
     for (long id : ids) {
       TestMember member = cluster.member(id);
       if (member.host != null && !member.nodes.containsKey(group)) {
+        MajorityFounding.allow(member.host, group);
         var started = member.host.groupAsync(group, new Tally(), founders(ids));
         cluster.tickUntilDone(started);
         member.nodes.put(group, started.join());
@@ -96,12 +97,12 @@ class NewGroupLevelTest {
   }
 
   @Test
-  void hostWhoseGroupsWereAllDeletedCanStillBeRolledBack() {
+  void hostWhoseGroupsWereAllDeletedCountsAsNew() {
     upgradeFrom(1, 1, 1, 2);
     start(1, 1, 2);
     await(cluster.member(1).host.forceDeleteGroup(1));
     restart(1);
-    assertThat(start(2, 1).featureLevel()).isEqualTo(1);
+    assertThat(start(2, 1).featureLevel()).isEqualTo(NEWEST);
   }
 
   @ParameterizedTest
@@ -162,6 +163,7 @@ class NewGroupLevelTest {
   void changeBeforeTheFirstBindingLeavesTheLevelOpen() {
     cluster.crash(3);
     for (long id = 1; id <= 2; id++) {
+      MajorityFounding.allow(cluster.member(id).host, 1);
       var started = cluster.member(id).host.groupAsync(1, new Tally(), founders(1, 2, 3));
       await(started);
       cluster.member(id).nodes.put(1L, started.join());
@@ -239,6 +241,7 @@ class NewGroupLevelTest {
     restart(3, 4);
     SleepingCluster.hold(cluster, message -> message.from() == 1 || message.to() == 1);
     for (long id : new long[] {3, 4, 1}) {
+      MajorityFounding.allow(cluster.member(id).host, 2);
       var started = cluster.member(id).host.groupAsync(2, new Tally(), founders(1, 3, 4));
       await(started);
       cluster.member(id).nodes.put(2L, started.join());

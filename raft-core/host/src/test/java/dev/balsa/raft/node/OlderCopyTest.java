@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("W28")
 class OlderCopyTest {
-  private final TestCluster cluster = TestCluster.ofThree();
+  private final TestCluster cluster = new TestCluster(3, 1, options -> options.repair(false));
 
   private CompletableFuture<Integer> propose(TestMember leader, String command) {
     CompletableFuture<Integer> future = leader.node().propose(Tally.command(command));

@@ -86,6 +86,8 @@ class SecondFoundingTest {
   void anAccidentalFoundingStopsForGoodOnceItMeetsTheRealOne(boolean repair, String healed) {
     hosts = new OperatedCluster(1, repair);
     cluster = hosts.cluster;
+    hosts.member(1).foundsByMajority = true;
+    hosts.member(2).foundsByMajority = true;
     emptyTwoBehindAPartition();
     hosts.write("accident");
     if (healed.equals("both")) {
@@ -112,8 +114,23 @@ class SecondFoundingTest {
   }
 
   @Test
-  void withAllFoundersRequiredEmptiedMembersWaitAndARunningGroupNeedsOnlyAMajority() {
-    cluster.all().forEach(member -> member.requiresAllFounders = true);
+  void groupOfTheEmptiedMembersAloneDoesNotLetThemFoundTheOthersAgain() {
+    emptyTwoBehindAPartition();
+    for (long id = 1; id <= 2; id++) {
+      RaftHost host = hosts.member(id).host;
+      var own = host.groupAsync(2, new Tally(), Members.of("1=m1", "2=m2"));
+      cluster.tickUntilDone(own);
+      hosts.member(id).nodes.put(2L, own.join());
+    }
+    cluster.tick(100);
+
+    assertThat(hosts.member(1).nodes.get(2L).status().membership().isBound()).isTrue();
+    assertThat(hosts.member(1).status().last().index()).isZero();
+    assertThat(hosts.member(2).status().last().index()).isZero();
+  }
+
+  @Test
+  void emptiedMembersWaitAndARunningGroupNeedsOnlyAMajority() {
     emptyTwoBehindAPartition();
     assertThat(hosts.member(1).status().last().index()).isZero();
     assertThat(hosts.member(2).status().last().index()).isZero();

@@ -225,7 +225,8 @@ class SnapshotStoryTest {
     TestMember member = cluster.follower();
     cluster.crash(member.id);
     loseSnapshots(member);
-    assertThatThrownBy(() -> cluster.start(member.id)).hasMessageContaining("is missing");
+    assertThatThrownBy(() -> cluster.start(member.id, options -> options.repair(false)))
+        .hasMessageContaining("is missing");
   }
 
   /** What has arrived first is not removed for the second before it has been used. */

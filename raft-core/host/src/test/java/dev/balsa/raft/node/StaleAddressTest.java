@@ -50,7 +50,12 @@ class StaleAddressTest {
   /** Starts a host with one group for each of these addresses of member 2. */
   private void start(String... addresses) throws IOException {
     member.host =
-        RaftHost.manualBuilder(() -> nanos).storage(member.disk).transport(transport).build();
+        RaftHost.manualBuilder(() -> nanos)
+            .storage(member.disk)
+            .transport(transport)
+            .options(
+                options -> options.repair(false)) // a member that may need repair keeps its address
+            .build();
     member.host.start();
     for (int i = 0; i < addresses.length; i++) {
       await(member.host.groupAsync(i + 1, new Tally(), Members.of("1=m1", "2=" + addresses[i])));
@@ -121,7 +126,7 @@ class StaleAddressTest {
     // Group 2 has member 4 at an address that group 1 has since replaced.
     for (TestMember each : cluster.all()) {
       CompletableFuture<RaftNode<Integer>> added =
-          each.host.groupAsync(
+          each.host.createGroupAsync(
               2, new Tally(), ALL.and(absent, "old", "").withPriority(leader.id, 1));
       cluster.tickUntilDone(added);
       each.nodes.put(2L, added.join());

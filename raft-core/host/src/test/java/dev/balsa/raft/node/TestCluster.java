@@ -58,6 +58,17 @@ public final class TestCluster {
     return new TestCluster(3, 1, options -> {});
   }
 
+  /** Restarts the running members with {@link MajorityFounding}, which they keep. */
+  public void foundByMajority() {
+    for (TestMember member : all()) {
+      member.foundsByMajority = true;
+      if (member.host != null) {
+        crash(member.id);
+        start(member.id);
+      }
+    }
+  }
+
   public static MemoryLogEngine disk(long id, long incarnation) {
     return new MemoryLogEngine(new LogIdentity(CLUSTER, new MemberId(id, incarnation), 1));
   }

@@ -35,6 +35,7 @@ public final class TestMember implements NodeListener {
   Runnable onRoleChange = () -> {};
   Throwable fatal;
   boolean requiresAllFounders;
+  boolean foundsByMajority;
   int maxFeatureLevel = RaftHost.supportedFeatureLevel();
 
   /** Whom it asks to be admitted, null if it is among the first members. */
@@ -64,6 +65,9 @@ public final class TestMember implements NodeListener {
             .requireAllFounders(requiresAllFounders)
             .build();
     for (long group = 1; group <= groups; group++) {
+      if (foundsByMajority) {
+        MajorityFounding.allow(host, group);
+      }
       Tally machine = new Tally();
       machines.put(group, machine);
       nodes.put(

@@ -17,6 +17,7 @@ class GroupWaitsTest {
 
   @Test
   void aNewGroupSettlesOnlyWithAllFounders() {
+    cluster.foundByMajority();
     cluster.crash(3);
     cluster.leader();
     cluster.tick(50);

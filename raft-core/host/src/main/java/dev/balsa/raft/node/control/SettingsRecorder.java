@@ -2,6 +2,7 @@
 package dev.balsa.raft.node.control;
 
 import static dev.balsa.raft.model.GatedFeature.GROUP_SETTINGS;
+import static dev.balsa.raft.model.GatedFeature.STRICT_MODE_KEEPS_VALUES;
 
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Propose;
@@ -93,6 +94,8 @@ public final class SettingsRecorder implements GroupPart {
   /** Whether the group has had no leader that accepted commands since this member started. */
   private boolean isStarting = true;
 
+  private boolean hasWarnedOfLevel;
+
   private boolean leads;
   private long term = -1;
   private long reportedTerm = -1;
@@ -126,13 +129,35 @@ public final class SettingsRecorder implements GroupPart {
     this.control = control;
     this.settings = control.settingsControl().orElseThrow();
     this.hooks = hooks;
-    var unused = asksForStrict(); // so that a group that starts next knows the mode of this one
+    var unused =
+        context.mode.onGroup(
+            settings); // so that a group that starts next knows the mode of this one
     queries.answer(Topics.SETTINGS, this::onQuestion);
     core.beforeProposal(this::beforeProposal);
   }
 
   private boolean asksForStrict() {
-    return context.mode.onGroup(settings);
+    return context.mode.onGroup(settings) && (!settings.hasOldRows() || canKeepConversions());
+  }
+
+  /**
+   * Strict mode binds decimals as numbers and reads times in UTC, so an old key would no longer
+   * match, and an old time would move. Below this level, the log cannot say to keep the old rules.
+   */
+  private boolean canKeepConversions() {
+    Membership members = core.status().membership();
+    if (STRICT_MODE_KEEPS_VALUES.isOn(members.featureLevel())) {
+      return true;
+    }
+    if (!hasWarnedOfLevel && LevelsInUse.isDecided(members)) {
+      hasWarnedOfLevel = true;
+      LOG.warn(
+          "member {}: group {} has rows, and stays outside strict mode below feature level {}, because its stored values would change their meaning; run 'balsa-admin raise-level'",
+          context.identity.member(),
+          core.status().group(),
+          STRICT_MODE_KEEPS_VALUES.level());
+    }
+    return false;
   }
 
   private boolean wantsChange() {

@@ -7,6 +7,7 @@ import dev.balsa.raft.contract.MemoryLogEngine;
 import dev.balsa.raft.contract.MemoryNetwork;
 import dev.balsa.raft.contract.MemoryTransport;
 import dev.balsa.raft.node.Agent;
+import dev.balsa.raft.node.MajorityFounding;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.NodeOptions;
@@ -39,6 +40,7 @@ final class DurableCluster {
   final List<String> expected = new ArrayList<>();
   Consumer<NodeOptions.Builder> options = builder -> {};
   long nanos;
+  boolean foundsByMajority;
 
   private final Path root;
   private final TreeMap<Long, Peer> peers = new TreeMap<>();
@@ -93,6 +95,9 @@ final class DurableCluster {
               .options(builder -> builder.snapshotEvery(0).trailingEntries(0))
               .options(options)
               .build();
+      if (foundsByMajority) {
+        MajorityFounding.allow(built, 1);
+      }
       try {
         node = adding.add(built);
       } catch (IOException | RuntimeException e) {

@@ -136,6 +136,7 @@ class DurableStartTest {
   @Test
   void noMarkerIsWrittenAtFeatureLevelZero() throws IOException {
     cluster = new DurableCluster(root, 3);
+    cluster.foundsByMajority = true;
     cluster.peer(1).start();
     cluster.peer(2).start();
     cluster.write(1);

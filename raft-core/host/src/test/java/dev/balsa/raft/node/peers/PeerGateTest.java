@@ -42,7 +42,7 @@ class PeerGateTest {
           () -> 0,
           TestCluster.disk(1, 100),
           new RecordingTransport(told, null),
-          NodeOptions.DEFAULTS,
+          NodeOptions.builder().repair(false).build(),
           NodeListener.NONE);
   private final GroupTable<PeerGroup> groups = new GroupTable<>();
   private final PeerDirectory directory = new PeerDirectory(context, groups);
@@ -208,7 +208,7 @@ class PeerGateTest {
             () -> 0,
             new MemoryLogEngine(self),
             new RecordingTransport(told, null),
-            NodeOptions.DEFAULTS,
+            context.options,
             NodeListener.NONE);
     PeerGate markedGate = new PeerGate(marked, new PeerDirectory(marked, groups), groups);
     for (long harmless : new long[] {77, 0}) {
