@@ -229,7 +229,7 @@ class RocksFaultsTest {
   }
 
   @Test
-  void thePresetRefusesAWriteInARead() throws Exception {
+  void strictModeRefusesAWriteInARead() throws Exception {
     try (ScriptMachine machine = new ScriptMachine(PLAIN).openIn(root.resolve("db"), true)) {
       machine.applyAll(List.of(keyed("a", "put,a,1")));
       for (String write : List.of("put,a,2", "delete,a")) {
@@ -240,7 +240,7 @@ class RocksFaultsTest {
   }
 
   @Test
-  void thePresetRefusesUnsafeOptionsBeforeItCreatesAFile() {
+  void aNewDatabaseRefusesUnsafeOptionsBeforeItCreatesAFile() {
     Consumer<Options> unsafe =
         options -> options.setCompactionStyle(CompactionStyle.FIFO).setWalDir(root.toString());
     try (ScriptMachine machine = new ScriptMachine(unsafe)) {
@@ -262,7 +262,7 @@ class RocksFaultsTest {
       }
     }
     for (boolean isRetry : new boolean[] {false, true}) {
-      try (ScriptMachine machine = open(reversed)) {
+      try (ScriptMachine machine = new ScriptMachine(reversed).openIn(root.resolve("db"), true)) {
         var result = machine.applyAll(List.of(keyed("a", "get,a"))).get(0);
         assertThat(result.value()).isEqualTo("[1]");
         assertThat(result.isDuplicate()).isEqualTo(isRetry);

@@ -50,7 +50,6 @@ final class RecordedSettings implements MachineControl.Settings, Shapes.Source {
 
   private volatile boolean hasState;
   private volatile boolean isImported;
-  private volatile boolean hasWarnedOfLevel;
 
   RecordedSettings(Shapes own, BooleanSupplier usesLevel) {
     this.usesLevel = usesLevel;
@@ -206,35 +205,17 @@ final class RecordedSettings implements MachineControl.Settings, Shapes.Source {
 
   @Override
   public boolean wantsChange(boolean strict) {
-    return differs || (strict && !current.isStrict() && mayTurnStrict());
+    return differs || (strict && !current.isStrict());
   }
 
   @Override
   public byte[] statement(boolean strict) {
-    return Operation.CODEC.encode(
-        new Operation.Settings(strict && mayTurnStrict(), ownSchema, ownShapes));
+    return Operation.CODEC.encode(new Operation.Settings(strict, ownSchema, ownShapes));
   }
 
-  /** Whether the database may have rows that were converted by the rules outside strict mode. */
-  private boolean hasOldRows() {
+  @Override
+  public boolean hasOldRows() {
     return !ownSchema.isEmpty() && !current.isStrict() && !isNewGroup() && !isNewImport();
-  }
-
-  /**
-   * Strict mode binds decimals as numbers and reads times in UTC, so an old key would no longer
-   * match, and an old time would move. Below this level, the log cannot say to keep the old rules.
-   */
-  private boolean mayTurnStrict() {
-    if (!hasOldRows() || GatedFeature.STRICT_MODE_KEEPS_VALUES.isOn(current.featureLevel())) {
-      return true;
-    }
-    if (!hasWarnedOfLevel) {
-      hasWarnedOfLevel = true;
-      LOG.warn(
-          "a SQL group that has rows stays outside strict mode below feature level {}, because its stored values would change their meaning; run 'balsa-admin raise-level'",
-          GatedFeature.STRICT_MODE_KEEPS_VALUES.level());
-    }
-    return false;
   }
 
   @Override
@@ -248,7 +229,7 @@ final class RecordedSettings implements MachineControl.Settings, Shapes.Source {
     GroupSettings now = current;
     // Only its founder knows an import from a group that has run without strict mode.
     boolean isAsked = isNewImport() || all.stream().allMatch(Operation.Settings::isStrict);
-    boolean strict = now.isStrict() || (isAsked && mayTurnStrict());
+    boolean strict = now.isStrict() || isAsked;
     List<Long> schema =
         agreedSteps(all.stream().map(Operation.Settings::schemaSteps).distinct().toList());
     Shapes agreed =

@@ -14,6 +14,7 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.TestCluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -125,6 +126,9 @@ final class Deployment {
 
   boolean appliesOnLoop;
 
+  /** Whether the hosts that start from now on leave the option strict alone. */
+  boolean usesDefaultMode;
+
   /** A state machine may run the deployment, while its own thread stays blocked. */
   private final Set<Agent> busy = new HashSet<>();
 
@@ -148,8 +152,9 @@ final class Deployment {
             .storage(disks.computeIfAbsent(id, any -> TestCluster.disk(id, 100 * id)))
             .transport(transports.get(id))
             .options(
-                options ->
-                    options.strict(release.isStrict()).repair(true).applyOnLoop(appliesOnLoop))
+                options -> options.stateCheckInterval(Duration.ZERO).applyOnLoop(appliesOnLoop))
+            .options(
+                usesDefaultMode ? options -> {} : options -> options.strict(release.isStrict()))
             .build();
     hosts.put(id, host);
     try {

@@ -77,7 +77,7 @@ class EarlyCheckTest {
 
   private final NodeOptions.Builder options =
       NodeOptions.builder()
-          .strict(true)
+          .stateCheckInterval(Duration.ZERO)
           .earlyStateCheckInterval(Duration.ofMinutes(1))
           .tick(Duration.ofSeconds(1))
           .requestTimeout(Duration.ofSeconds(50));
@@ -140,7 +140,7 @@ class EarlyCheckTest {
   }
 
   @Test
-  void thePresetHasThemUnlessAnIntervalIsSet() {
+  void theyAreOnUnlessAnIntervalIsSet() {
     Duration same = Duration.ofHours(6);
     assertThat(
             List.of(
@@ -149,7 +149,7 @@ class EarlyCheckTest {
                 NodeOptions.builder().preset().stateCheckInterval(same),
                 NodeOptions.builder().stateCheckInterval(same).preset()))
         .map(each -> each.build().earlyStateCheckInterval().toSeconds())
-        .containsExactly(0L, 60L, 0L, 0L);
+        .containsExactly(60L, 60L, 0L, 0L);
   }
 
   @Test

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.service.Deployment.Release;
 import java.util.List;
@@ -19,7 +20,8 @@ class GroupSettingsTest {
   private static final int NEWEST = RaftHost.supportedFeatureLevel();
   private static final GroupSettings LEVEL_ONLY =
       new GroupSettings(false, false, List.of(), NEWEST);
-  private static final GroupSettings RECORDED = new GroupSettings(true, true, List.of(7L), NEWEST);
+  private static final GroupSettings ADOPTED =
+      new GroupSettings(true, true, List.of(7L), NEWEST, true);
 
   @Test
   void aGroupWithNothingToStateLogsOnlyItsLevel() {
@@ -107,7 +109,63 @@ class GroupSettingsTest {
     group.await(group.nodes.get(group.leader()).raiseFeatureLevelTo(3));
     group.run(300);
     assertThat(group.onEach(GroupSettings::of))
-        .containsOnly(new GroupSettings(true, true, List.of(7L)));
+        .containsOnly(new GroupSettings(true, false, List.of(7L)));
+  }
+
+  @Test
+  void rowsKeepAGroupOutsideStrictModeUntilTheLogCanKeepTheirConversions() {
+    Deployment group = new Deployment();
+    group.level = 8;
+    IDS.forEach(id -> group.start(id, PLAIN));
+    group.propose(1, "a");
+    group.level = NEWEST;
+    try (CapturedLog log = new CapturedLog()) {
+      IDS.forEach(id -> group.deploy(id, STRICT));
+      assertThat(log.text()).contains("stays outside strict mode", "raise-level");
+    }
+    assertThat(group.propose(1, "b")).isEqualTo("false [7]");
+
+    group.await(group.nodes.get(group.leader()).raiseFeatureLevel());
+    group.run(1_500);
+    assertThat(group.onEach(GroupSettings::of)).containsOnly(ADOPTED);
+    IDS.forEach(id -> group.await(group.nodes.get(id).takeSnapshot()));
+    IDS.forEach(id -> group.deploy(id, STRICT));
+    assertThat(group.onEach(GroupSettings::of)).containsOnly(ADOPTED);
+  }
+
+  @Test
+  void aNewClusterIsStrictByDefault() {
+    Deployment group = new Deployment();
+    group.usesDefaultMode = true;
+    IDS.forEach(id -> group.start(id, PLAIN));
+    assertThat(group.propose(1, "a")).isEqualTo("true []");
+  }
+
+  /** A member that has yet to replay its log cannot be distinguished from a new one. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anOlderClusterKeepsItsModeByDefault(boolean restartsAllAtOnce) {
+    Deployment group = Deployment.of(PLAIN);
+    group.propose(1, "a");
+    group.usesDefaultMode = true;
+    if (restartsAllAtOnce) {
+      IDS.forEach(group::crash);
+      IDS.forEach(id -> group.start(id, PLAIN));
+    } else {
+      IDS.forEach(id -> group.deploy(id, PLAIN));
+    }
+    assertThat(group.propose(1, "b")).isEqualTo("false []");
+    group.run(70_000);
+    assertThat(group.onEach(GroupSettings::of)).containsOnly(LEVEL_ONLY);
+  }
+
+  @Test
+  void aRestoredGroupKeepsItsModeByDefault() {
+    Deployment group = new Deployment();
+    group.usesDefaultMode = true;
+    IDS.forEach(id -> group.start(id, PLAIN));
+    group.machines.values().forEach(machine -> machine.control.settings.onState());
+    assertThat(group.propose(1, "a")).isEqualTo("false []");
   }
 
   @ParameterizedTest
@@ -125,7 +183,7 @@ class GroupSettingsTest {
     assertThat(group.propose(first, "b")).isEqualTo("false []");
     group.start(last, STRICT);
     group.run(1_500);
-    assertThat(group.onEach(GroupSettings::of)).containsOnly(RECORDED);
+    assertThat(group.onEach(GroupSettings::of)).containsOnly(ADOPTED);
 
     IDS.forEach(id -> group.deploy(id, new Release(PLAIN.commands(), 1, false, List.of(7L, 8L))));
     assertThat(group.propose(1, "c")).isEqualTo("true [7, 8]");
@@ -215,6 +273,7 @@ class GroupSettingsTest {
 
     group.network.intercept((message, delivery) -> delivery.run());
     group.run(70_000);
-    assertThat(group.onEach(GroupSettings::of)).containsOnly(RECORDED);
+    assertThat(group.onEach(GroupSettings::of))
+        .containsOnly(new GroupSettings(true, true, List.of(7L), NEWEST));
   }
 }

@@ -60,7 +60,7 @@ class RejectionTest {
   @Test
   void withoutRecordedSettingsItIsAnOrdinaryException() {
     Log log = new Log(new Account("db"));
-    assertThatThrownBy(() -> log.apply(keyed("a", -5))).hasMessageContaining("needs the preset");
+    assertThatThrownBy(() -> log.apply(keyed("a", -5))).hasMessageContaining("needs strict mode");
   }
 
   @Test

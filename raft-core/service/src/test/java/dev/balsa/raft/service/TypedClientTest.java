@@ -77,8 +77,8 @@ class TypedClientTest {
     RaftNode<Applied<Long>> leader = group.nodes.get(group.leader());
     assertThat(group.failureOf(leader.proposeChecked(CheckedEntry.of(new byte[] {9}))))
         .isInstanceOf(OutcomeUnknownException.class);
-    assertThat(group.failureOf(leader.terminated()))
-        .hasStackTraceContaining("skipsUndecodable(" + index + ")");
+    assertThat(leader.haltedEntry().orElseThrow().toString())
+        .contains("skipsUndecodable(" + index + ")");
     skippedIndex = index;
     group.restartAll();
     assertThat(group.await(client.propose(2L)).value()).isEqualTo(3);

@@ -9,6 +9,7 @@ import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.GroupSettings;
 import java.time.Duration;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 class PresetTest {
@@ -16,7 +17,6 @@ class PresetTest {
 
   @Test
   void onlyTheFirstFoundingNeedsAllFounders() {
-    hosts.options = NodeOptions.Builder::preset;
     hosts.start(1);
     hosts.start(2);
     hosts.run(20_000);
@@ -31,6 +31,28 @@ class PresetTest {
     hosts.await(hosts.on(1).create(Hosts.SHARD, Hosts.FIRST));
     assertThat(hosts.propose(1, new Leases.Add(5))).isEqualTo(5);
     assertThat(GroupSettings.of(hosts.node(1)).isStrict()).isTrue();
+  }
+
+  @Test
+  void laterShardsOfAnOlderClusterStayOutsideStrictModeUntilThePreset() {
+    hosts.options = options -> options.strict(false);
+    hosts.begin();
+    restartAll(options -> {});
+    hosts.await(hosts.on(1).create(8, Hosts.FIRST));
+    hosts.await(hosts.on(1).client(8).propose(new Leases.Add(1)));
+    assertThat(GroupSettings.of(hosts.await(hosts.on(1).replica(8)).node()).isStrict()).isFalse();
+
+    restartAll(NodeOptions.Builder::preset);
+    assertThat(GroupSettings.of(hosts.await(hosts.on(1).replica(8)).node()).isStrict()).isTrue();
+  }
+
+  private void restartAll(Consumer<NodeOptions.Builder> options) {
+    hosts.options = options;
+    for (long id = 1; id <= 4; id++) {
+      hosts.crash(id);
+      hosts.start(id);
+      hosts.run(5_000);
+    }
   }
 
   @Test

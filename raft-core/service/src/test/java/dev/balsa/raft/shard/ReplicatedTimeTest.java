@@ -111,6 +111,7 @@ class ReplicatedTimeTest {
 
   @Test
   void aDeadlineFiresInAnIdleGroupWithOneEntry() {
+    hosts.options = options -> options.stateCheckInterval(Duration.ZERO); // checks add entries
     hosts.begin();
     long end = hosts.propose(1, new Leases.Grant(60_000)) + 60_000;
     long last = hosts.node(1).status().last().index();
