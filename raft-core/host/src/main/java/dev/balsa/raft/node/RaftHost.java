@@ -372,6 +372,25 @@ public final class RaftHost implements AutoCloseable {
   }
 
   /**
+   * The call by which {@code Shards} keeps an old replica from serving; programs do not need it.
+   * Does not block; for any thread.
+   *
+   * @param isConfirmed false before the shard is started, which makes that replica {@linkplain
+   *     ReplicaCondition.Limit#UNCONFIRMED unconfirmed}; true once the catalog has confirmed it
+   */
+  public void recordPlacement(long shard, boolean isConfirmed) {
+    if (!isConfirmed) {
+      context.state.unconfirmedShards.add(shard);
+      return;
+    }
+    context.state.unconfirmedShards.remove(shard);
+    GroupLoop<?> loop = host.groups().find(shard);
+    if (loop != null) {
+      loop.post(loop.features().confirmation::confirm);
+    }
+  }
+
+  /**
    * Asks these hosts about their replicas of a group, which need not run here. Returns one line for
    * each host whose replica is missing, halted, failed, odd, under repair, out of disk space or far
    * behind in applying, or that does not answer within a request timeout. Hosts that are not

@@ -121,6 +121,8 @@ public final class Readiness {
     List<RaftNode<?>> behind =
         nodes().stream()
             .filter(node -> hasLeader(node) && !current.contains(node.group()))
+            // Like a shard without a leader, it must not keep the host's other shards from clients.
+            .filter(node -> !node.condition().has(Limit.UNCONFIRMED))
             .toList();
     CompletableFuture<?> step =
         behind.isEmpty() && !current.isEmpty()

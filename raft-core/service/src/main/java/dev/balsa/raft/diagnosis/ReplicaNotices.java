@@ -4,8 +4,10 @@ package dev.balsa.raft.diagnosis;
 import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.health.ReplicaNotes;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.ReplicaCondition.Limit;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -15,6 +17,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class ReplicaNotices {
   private static final String GAVE_UP = "restore-given-up";
+  private static final String UNCONFIRMED = "placement-unconfirmed";
   static final String TIME_LEAD = "time-lead-seconds";
   private static final long MIN_LEAD_SECONDS = 60;
 
@@ -25,6 +28,10 @@ final class ReplicaNotices {
     Map<String, String> findings = new TreeMap<>();
     if (notes.hasGivenUpRestore()) {
       findings.put(GAVE_UP, "");
+    }
+    // Every start is unconfirmed for a moment, and counts as leaderless only once that lasts.
+    if (node.condition().has(Limit.UNCONFIRMED) && node.isLeaderless()) {
+      findings.put(UNCONFIRMED, "");
     }
     if (!notes.replacement().isEmpty()) {
       findings.put(SpareRules.OUTLOOK, notes.replacement());
@@ -40,6 +47,7 @@ final class ReplicaNotices {
   static List<String> of(Collection<HostReport> reports) {
     List<String> notices = new ArrayList<>();
     List<Long> groupsAhead = new ArrayList<>();
+    Map<List<Long>, List<Long>> unconfirmedByHosts = new LinkedHashMap<>();
     long longestLead = 0;
     reports.stream().flatMap(StorageRules::noticeOf).forEach(notices::add);
     ServiceRules service = new ServiceRules(reports);
@@ -51,12 +59,21 @@ final class ReplicaNotices {
             "%s: %s gave up restoreFromLeader() as the leader, and may have sent its suspect state to others; run 'balsa-admin check' (see docs/4-operate/runbook.md#a-leader-gave-up-its-restore)"
                 .formatted(Step.named("group", List.of(group.id)), Step.named("host", suspects)));
       }
+      List<Long> waiting = group.hosts(replica -> replica.findings().containsKey(UNCONFIRMED));
+      if (!waiting.isEmpty()) {
+        unconfirmedByHosts.computeIfAbsent(waiting, any -> new ArrayList<>()).add(group.id);
+      }
       long lead = leadOnMajority(group);
       if (lead > 0) {
         groupsAhead.add(group.id);
         longestLead = Math.max(longestLead, lead);
       }
     }
+    unconfirmedByHosts.forEach(
+        (hosts, shards) ->
+            notices.add(
+                "%s: no calls are taken on %s until the catalog or a confirmed leader has confirmed the placement after the restart; if this lasts, give the catalog a quorum (see docs/4-operate/operating-shards.md#after-a-restart)"
+                    .formatted(Step.named("shard", shards), Step.named("host", hosts))));
     notices.addAll(BuildRules.notices(service.views()));
     if (!groupsAhead.isEmpty()) {
       notices.add(

@@ -37,6 +37,23 @@ record ReplicaLookup<R, M extends StateMachine<Applied<R>>>(
         task -> dispatcher.then(catchUp(shard), (index, failure) -> await(task, shard, failure)));
   }
 
+  /**
+   * As {@link #find}, but gives the catalog a request timeout to reject an unconfirmed replica.
+   * After that the replica is used, because a backup must be possible while the catalog is lost.
+   */
+  CompletableFuture<Replica<R, M>> findForBackup(long shard) {
+    return find(shard)
+        .thenCompose(
+            replica ->
+                LocalReplicas.isUnconfirmed(replica)
+                    ? replica
+                        .node()
+                        .readIndex()
+                        .handle((index, failure) -> shard)
+                        .thenCompose(this::find)
+                    : CompletableFuture.completedFuture(replica));
+  }
+
   private void await(
       Dispatcher.Task<Replica<R, M>> task, long shard, @Nullable Throwable catchUpFailure) {
     // Without a catalog quorum, the last known placement is better than none.

@@ -118,7 +118,7 @@ record ServiceBackup(Cluster cluster, ReplicaLookup<?, ?> lookup) {
     return group == CATALOG_GROUP
         ? CatalogBackup.capture(cluster)
         : lookup
-            .find(group)
+            .findForBackup(group)
             .thenCompose(replica -> replica.node().capture())
             .thenApply(image -> CatalogBackup.withService(cluster, image));
   }

@@ -7,6 +7,7 @@ import static dev.balsa.raft.model.GatedFeature.MIGRATIONS;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftNode;
@@ -87,7 +88,7 @@ final class ShardSteps {
   /** Whether it has another founding, or is a target that leads by the log of an earlier stay. */
   boolean hasOtherHistory() {
     Status status = node.status();
-    return (node.servingTerm() != 0 && isTargetBehind())
+    return (status.role() == RoleType.LEADER && isTargetBehind())
         || (shard.phase() != Phase.CREATING
             && status.membership().founding().isCommittedAt(status.hardState().commit())
             && isUnrelated());

@@ -8,6 +8,8 @@ import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.node.ReplicaCondition;
+import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.raft.node.TestCluster;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import java.io.IOException;
@@ -15,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,6 +39,11 @@ class ContainedFaultsTest {
     long total = hosts.await(hosts.on(host).client(shard).propose(new Leases.Add(amount))).value();
     hosts.run(300);
     return total;
+  }
+
+  private List<Limit> limits(long host, long shard) {
+    ReplicaCondition condition = hosts.running.get(host).find(shard).orElseThrow().condition();
+    return Stream.of(Limit.values()).filter(condition::has).toList();
   }
 
   /** Restarts the host on this directory, and returns the one that it had. */
@@ -192,6 +200,10 @@ class ContainedFaultsTest {
     restartWithFinding(3);
     restartWithFinding(4);
     hosts.run(15_000);
+    assertThat(limits(3, 9)).containsExactly(Limit.UNCONFIRMED);
+    assertThat(limits(4, 9)).containsExactly(Limit.UNCONFIRMED);
+    assertThat(hosts.running.get(3L).find(9).orElseThrow().status().leader()).isIn(3L, 4L);
+    hosts.startAll();
     assertThat(add(3, 9, 1)).isEqualTo(21);
   }
 
@@ -294,7 +306,7 @@ class ContainedFaultsTest {
     hosts.run(4_000);
     hosts.start(4);
     hosts.run(10_000);
-    assertThat(add(4, SINGLE, 1)).isEqualTo(21);
+    assertThat(limits(4, SINGLE)).containsExactly(Limit.UNCONFIRMED);
     assertThat(hosts.running.get(4L).repairs())
         .singleElement()
         .asString()
@@ -304,6 +316,7 @@ class ContainedFaultsTest {
     hosts.await(operator.recover(hosts.await(operator.planRecovery(Shards.CATALOG_GROUP, source))));
     assertHealthy(4);
     assertThat(hosts.await(hosts.on(2).list())).hasSize(source == 4 ? 3 : 2);
+    assertThat(add(4, SINGLE, 1)).isEqualTo(21);
   }
 
   @Test

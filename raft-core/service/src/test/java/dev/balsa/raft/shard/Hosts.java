@@ -62,6 +62,9 @@ final class Hosts {
   /** Gets the id of a host that is about to start a replica. */
   LongConsumer beforeStart = id -> {};
 
+  /** By host: the replica that {@code onStart} was last called with. */
+  final Map<Long, Shards.Replica<Long, Leases>> started = new TreeMap<>();
+
   /** The host whose state machines do not run; 0 for none. */
   long heldApplies;
 
@@ -128,6 +131,7 @@ final class Hosts {
                     return machines.apply(version);
                   })
               .founders(founders)
+              .onStart(replica -> started.put(id, replica))
               .supportedVersion(version)
               .clientAddress("http://h" + id);
       shards.put(id, (convertedGroup == 0 ? builder : builder.convert(convertedGroup)).start());

@@ -58,6 +58,8 @@ class LeftoversTest {
     FIRST.forEach(hosts::crash);
     hosts.start(4);
     hosts.run(3_000);
+    // Preview 14 served such a replica without a confirmation, so its hosts can store a fork.
+    hosts.running.get(4L).recordPlacement(SHARD, true);
     hosts.propose(4, new Leases.Add(1_000));
     if (compacts) {
       hosts.await(hosts.node(4).takeSnapshot());

@@ -105,13 +105,19 @@ class ShardsTest {
   }
 
   @Test
-  void aSingleReplicaMovesAndServesWithoutTheCatalogsQuorum() {
+  void aSingleReplicaMovesAndServesWithoutTheCatalogsQuorumUntilItRestarts() {
     hosts.await(hosts.on(1).create(8, Set.of(1L)));
     hosts.await(hosts.on(1).client(8).propose(new Leases.Add(3)));
     hosts.await(hosts.on(1).move(8, 1, 4));
     hosts.run(1_000);
     FIRST.forEach(hosts::crash);
+    hosts.run(10_000);
+    assertThat(hosts.await(hosts.on(4).<Long>read(8, leases -> leases.total))).isEqualTo(3);
+
     hosts.restart(4);
+    assertThat(hosts.failureOf(hosts.on(4).read(8, leases -> leases.total)))
+        .hasMessageContaining("may have been moved or recovered");
+    hosts.startAll();
     assertThat(hosts.await(hosts.on(4).<Long>read(8, leases -> leases.total))).isEqualTo(3);
   }
 

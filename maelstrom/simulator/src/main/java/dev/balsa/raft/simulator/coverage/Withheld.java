@@ -46,7 +46,6 @@ public enum Withheld {
   FAILING_COMMAND("a failing command in a shard that is being recovered or restored"),
   USER_SCHEMA("a backup or copy of a database whose schema an upgrade may change"),
   USER_SHARD_COPY("a copy of a shard of a user's service"),
-  CALL_TO_OLD_COPY("a call to a host that is cut off, and runs an old copy of a moved shard"),
   AIMED_CORRUPTION("corruption that is aimed at a file, entry or snapshot, with shards"),
 
   // Network, clocks, power and apply.

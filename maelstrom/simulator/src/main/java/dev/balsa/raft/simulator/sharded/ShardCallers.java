@@ -3,7 +3,6 @@ package dev.balsa.raft.simulator.sharded;
 
 import dev.balsa.raft.simulator.client.Clients;
 import dev.balsa.raft.simulator.client.Operation;
-import dev.balsa.raft.simulator.coverage.Withheld;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.util.List;
 import java.util.Set;
@@ -59,21 +58,7 @@ final class ShardCallers<R> extends Clients<Server<R>> {
   /** Calls this shard once, beside the clients. */
   void call(long shard, Runnable next) {
     Server<R> at = pick(chance);
-    if (world.marks().allows(!isCutOffWithOldCopy(at, shard), Withheld.CALL_TO_OLD_COPY)) {
-      call(draw(chance, shard, at), at, succeeded -> next.run());
-    } else {
-      next.run();
-    }
-  }
-
-  /**
-   * Such a host cannot learn that the shard has moved, and its answer says nothing of the shard.
-   */
-  private boolean isCutOffWithOldCopy(Server<R> at, long shard) {
-    return world.checker(shard).outdatedHost == at.id()
-        && world.allMachines().stream()
-            .noneMatch(
-                other -> !other.equals(at) && world.network().isConnected(at.id(), other.id()));
+    call(draw(chance, shard, at), at, succeeded -> next.run());
   }
 
   /**

@@ -27,7 +27,7 @@ class RareSchedulesTest {
     "the spare of a sleeping catalog answers only queries, dead-host-drills, 31242893306497, 30",
     "a host that promised a skip gets a new replica, mixed, 31242893313349, 30",
     "older disks fork a shard behind a move, shard-drills, 32961996549729, 10",
-    "a drill would call the old copy of a moved shard, shard-drills, 9000034, 10",
+    "a drill calls the old copy of a moved shard, shard-drills, 9000034, 10",
     "a busy apply worker never rests, slow-links, 25035291438768, 40",
     "a member that was far behind draws level with its leader, apply-overload, 25035291445759, 65",
     "an outdated original returns during a repair, operator, 3342857234616, 60",

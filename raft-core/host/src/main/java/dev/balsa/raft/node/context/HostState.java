@@ -54,6 +54,9 @@ public final class HostState {
   /** The groups that are starting, and whose ids were first assigned after this host started. */
   public final Set<Long> newGroups = ConcurrentHashMap.newKeySet();
 
+  /** The shards that are about to start, and must then wait for their placement's confirmation. */
+  public final Set<Long> unconfirmedShards = ConcurrentHashMap.newKeySet();
+
   /** How many groups run and have not failed. */
   public final AtomicInteger healthyGroups = new AtomicInteger();
 

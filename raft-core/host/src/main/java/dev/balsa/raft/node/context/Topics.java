@@ -20,6 +20,7 @@ public final class Topics {
   public static final int APPLY_LAG = 21;
   public static final int REACH = 22;
   public static final int LEADER_FAULT = 23;
+  public static final int PLACEMENT = 24;
   public static final int LOG_TAIL = 42;
   public static final int MIGRATIONS = 70;
 

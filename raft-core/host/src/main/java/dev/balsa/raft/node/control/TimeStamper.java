@@ -206,6 +206,8 @@ public final class TimeStamper implements GroupPart {
     isStampWanted &= status.role() == RoleType.LEADER;
     // Until the last time entry is applied, the machine's time does not match the clock.
     if (status.role() != RoleType.LEADER
+        // An old copy of a shard would expire leases that the real shard has renewed.
+        || group.health().isUnconfirmed()
         || !hasLevel(status)
         || (term == status.hardState().term() && status.appliedIndex() < stampIndex)) {
       return NEVER;

@@ -13,7 +13,9 @@ enum LeaderFault {
   SLOW(2, false, "this member's state machine is behind"),
   NO_SNAPSHOT(3, true, "a follower needs a snapshot that this member cannot make"),
   /** The core transfers for this by itself, but does not check the links of its target. */
-  FULL(4, false, "this member's disk is full");
+  FULL(4, false, "this member's disk is full"),
+  /** Not pinned: the next leader confirms this member, which may then lead again. */
+  UNCONFIRMED(5, false, "this member's placement is not confirmed");
 
   /** Part of the peer protocol. */
   final byte code;

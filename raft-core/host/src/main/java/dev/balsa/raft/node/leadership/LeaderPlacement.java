@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The leadership transfers that one group makes unasked: to a voter of higher priority, for the
  * {@link LeaderBalancer}, when it cannot apply or give a follower a snapshot, when its state is
- * odd, when {@code onLeaderReady} has thrown, and when it stops.
+ * odd, when its placement is unconfirmed, when {@code onLeaderReady} has thrown, and when it stops.
  *
  * <p>A transfer delays writes, for an election timeout if it fails. So each one doubles the wait
  * before the next to the same peer, whatever its outcome: a peer may also win and then fail to
@@ -66,6 +66,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
   private final CommitAge recentCommits;
   private final ApplyLag lag;
   private final LeaderTerm term;
+  private final PlacementConfirmation confirmation;
   private final ReachProbes probes;
   private final FaultStreak streak;
 
@@ -122,10 +123,12 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
       ApplyLag lag,
       MemberQueries queries,
       LeaderTerm term,
+      PlacementConfirmation confirmation,
       BooleanSupplier cannotServeSnapshot) {
     this.pin = pin;
     this.lag = lag;
     this.term = term;
+    this.confirmation = confirmation;
     this.cannotServeSnapshot = cannotServeSnapshot;
     this.context = context;
     this.group = group;
@@ -266,6 +269,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
                 || cannotApply.getAsBoolean()
                 || isTooSlow()
                 || isFullAndReelected
+                || confirmation.knowsConfirmedPeer()
                 || isOdd.test(self)))) {
       return nextCheck;
     }
@@ -281,7 +285,8 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
     Status status = core.status();
     LeaderFault fault = fault();
     if (fault != null) {
-      if (streak.mayLeave(fault, status, now)) {
+      // The target of an unconfirmed leader is known not to have that fault.
+      if (fault == LeaderFault.UNCONFIRMED || streak.mayLeave(fault, status, now)) {
         transferToNext(status, fault);
       }
     } else if (!term.needsRetry() && isOutranked) {
@@ -305,6 +310,10 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
     }
     if (isFullAndReelected) {
       return LeaderFault.FULL;
+    }
+    // After a restart of all hosts, the catalog confirms this member a moment after its followers.
+    if (confirmation.knowsConfirmedPeer() && group.ticks() - followedAt >= electionTicks) {
+      return LeaderFault.UNCONFIRMED;
     }
     return cannotServeSnapshot.getAsBoolean() ? LeaderFault.NO_SNAPSHOT : null;
   }
@@ -336,6 +345,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
     return applies(peer)
         && hasLog(status, peer)
         && !backoff(faultBackoffs, peer).isPausing(group.ticks())
+        && (fault() != LeaderFault.UNCONFIRMED || confirmation.isConfirmed(peer))
         // An odd leader is better only than one that serves nothing.
         && (!isOdd.test(peer) || cannotApply.getAsBoolean());
   }

@@ -97,10 +97,11 @@ public final class LeaderTerm implements GroupPart {
   }
 
   private boolean canServe() {
-    return group.condition().refusing(Use.PROPOSE) == null;
+    // An unconfirmed leader may lead an old copy of its shard, and must not act on that state.
+    return group.condition().refusing(Use.PROPOSE) == null && !group.health().isUnconfirmed();
   }
 
-  /** Called by the loop when the replica has stopped applying, or has caught up again. */
+  /** Called by the loop when the replica has stopped applying, or may serve again. */
   public void onSuspended(boolean isSuspended) {
     long term = leading;
     if (term != 0) {
