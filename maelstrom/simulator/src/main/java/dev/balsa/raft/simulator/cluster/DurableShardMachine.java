@@ -134,6 +134,7 @@ final class DurableShardMachine extends TypedDurableStateMachine<Long, Long> {
 
   @Override
   protected Long apply(Long command, long at) {
+    require(at > index, Property.STATE_MACHINE_SAFETY, "applies entries that its database has");
     return state.apply(command, at);
   }
 
@@ -155,7 +156,8 @@ final class DurableShardMachine extends TypedDurableStateMachine<Long, Long> {
   @Override
   protected void commit(long last) {
     requireOpen();
-    require(last > index, Property.STATE_MACHINE_SAFETY, "applies entries that its database has");
+    // A state check commits at its own index, and its batch can end at that index too.
+    require(last >= index, Property.STATE_MACHINE_SAFETY, "moves its database's index back");
     index = last;
   }
 
