@@ -54,7 +54,10 @@ class PlainUpgradeIT {
       ShardService.await(first, "level " + LATER_GROUP, "" + OLD.featureLevel());
       service.awaitOnAll("level", "" + OLD.featureLevel());
 
-      service.groups.forEach(group -> order(first, "raise " + group));
+      for (long group : service.groups) {
+        ServiceMember.moveLeader(group, members, first);
+        order(first, "raise " + group);
+      }
       service.awaitOnAll("level", "" + Build.CURRENT.featureLevel());
       service.sell(first, ++sales);
       members.forEach(service::verify);
