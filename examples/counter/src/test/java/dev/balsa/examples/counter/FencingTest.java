@@ -102,7 +102,6 @@ class FencingTest {
             .self(id)
             .storage(Wal.in(WalConfig.of(root.resolve(directory)).withSegmentBytes(1 << 20)))
             .transport(transport)
-            .preset()
             .options(options -> options.tick(Duration.ofMillis(30)))
             .bootstrap(members)
             .start();

@@ -50,13 +50,11 @@ class PodsTest extends Applications {
     port = FreePorts.port();
   }
 
-  /** Without the preset, which would require all founders by itself. */
   private String[] properties(int pod, String... changed) {
     Map<String, String> all = new TreeMap<>();
     Stream.concat(
             Stream.of(
                 "balsa.members=",
-                "balsa.node.repair=true",
                 "balsa.join-timeout=2m",
                 "balsa.data-dir=" + directory.resolve("pod-" + pod),
                 "balsa.pods.address=127.0.0.1{ordinal}:" + port,
@@ -258,7 +256,7 @@ class PodsTest extends Applications {
       delimiter = '|',
       value = {
         "balsa.id=1|replaces balsa.id",
-        "balsa.node.repair=false|needs balsa.preset=true",
+        "balsa.node.repair=false|needs repair",
         "balsa.pods.founders=-1|balsa.pods.founders: must be 0 to 999",
         "balsa.pods.name=total-7d9f8-x2k4p|does not end in an ordinal",
         "balsa.pods.name=total-24567|does not end in an ordinal",

@@ -196,6 +196,24 @@ class PropertiesTest extends Applications {
   }
 
   @Test
+  void theDefaultsAreTheLibrarysAndStrictModeCanBeRefusedOrAdopted() {
+    assertThat(optionsOf(Map.of()))
+        .returns(true, NodeOptions::strict)
+        .returns(false, NodeOptions::adoptStrictMode)
+        .returns(true, NodeOptions::repair)
+        .returns(Duration.ofHours(6), NodeOptions::stateCheckInterval)
+        .returns(Duration.ofMinutes(1), NodeOptions::earlyStateCheckInterval);
+    assertThat(optionsOf(Map.of("balsa.node.strict", "true")).adoptStrictMode()).isTrue();
+    assertThat(optionsOf(Map.of("balsa.preset", "true", "balsa.node.strict", "false")).strict())
+        .isFalse();
+  }
+
+  private static NodeOptions optionsOf(Map<String, String> properties) {
+    Binder binder = new Binder(new MapConfigurationPropertySource(properties));
+    return LibraryOptions.node(binder.bindOrCreate("balsa", BalsaProperties.class).toSettings());
+  }
+
+  @Test
   @Tag("slow")
   void thePresetIsTheLibrarysAndYieldsToProperties() throws Exception {
     var plain = start(OneGroup.class, "balsa.preset=true");

@@ -108,9 +108,8 @@ class PropertySyntaxTest {
   }
 
   @Test
-  void aDurationWithoutAUnitIsRefusedOnlyWithThePreset() throws Exception {
-    assertThat(bind("join-timeout: 30").joinTimeout()).isEqualTo(Duration.ofMillis(30));
-    assertThatThrownBy(() -> bind("join-timeout: 30\npreset: true"))
+  void aDurationWithoutAUnitIsRefused() {
+    assertThatThrownBy(() -> bind("join-timeout: 30"))
         .hasStackTraceContaining("balsa.join-timeout: 30 has no unit; write 30ms or 30s");
   }
 
@@ -129,6 +128,6 @@ class PropertySyntaxTest {
         "members: [{'1': 'a:1'}, {'1': 'b:2'}]|has both 1=a:1 and 1=b:2"
       })
   void anAmbiguousValueIsRefused(String yaml, String message) {
-    assertThatThrownBy(() -> bind(yaml + "\npreset: true")).hasStackTraceContaining(message);
+    assertThatThrownBy(() -> bind(yaml)).hasStackTraceContaining(message);
   }
 }

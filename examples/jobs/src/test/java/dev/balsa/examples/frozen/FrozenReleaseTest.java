@@ -48,7 +48,6 @@ class FrozenReleaseTest {
             "--spring.main.web-application-type=none",
             "--spring.main.banner-mode=off",
             "--logging.level.root=off",
-            "--balsa.preset=true",
             "--balsa.id=1",
             "--balsa.members=1=127.0.0.1:0",
             "--balsa.data-dir=" + directory,

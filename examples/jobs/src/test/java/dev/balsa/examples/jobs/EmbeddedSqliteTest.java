@@ -77,7 +77,6 @@ class EmbeddedSqliteTest {
         "--spring.config.name=none",
         "--spring.main.web-application-type=none",
         "--spring.main.banner-mode=off",
-        "--balsa.preset=true",
         "--balsa.id=1",
         "--balsa.members=" + members,
         "--balsa.data-dir=" + directory.resolve("data"),
@@ -115,7 +114,6 @@ class EmbeddedSqliteTest {
             .transport(NettyTransport.builder().bind(address).build())
             .stateMachine(new Users())
             .bootstrapFromState(Members.of("1=" + address), file)
-            .preset()
             .start()) {
       var client = TypedClient.of(Codec.STRING, node);
       assertThat(client.proposeOnce("key", "bo").get().value()).isEqualTo("5ann,6bo");

@@ -55,7 +55,6 @@ class JobQueueTest {
         .transport(NettyTransport.builder().bind(address).build())
         .stateMachine(machine)
         .bootstrap(Members.of("1=" + address))
-        .preset()
         .start();
   }
 

@@ -79,7 +79,6 @@ class ServerPagesTest {
             LockApplication.class,
             "--spring.config.name=none",
             "--spring.main.web-application-type=none",
-            "--balsa.preset=true",
             "--balsa.id=1",
             "--balsa.data-dir=" + directory,
             "--balsa.members=1=127.0.0.1:0",

@@ -33,7 +33,6 @@ class EmbeddingPageTest {
     Locks machine = new Locks();
     var locks =
         RaftNode.builder()
-            .preset()
             .self(1)
             .storage(Wal.in(directory))
             .transport(NettyTransport.builder().bind(peerAddress).build())

@@ -53,7 +53,6 @@ class GroupsPageTest {
             .storage(Wal.in(directory))
             .transport(NettyTransport.builder().bind(address).build())
             .bootstrap(members)
-            .preset()
             .start();
     hosts.add(host);
     for (long id : host.storedGroups()) {

@@ -51,7 +51,6 @@ class LeaseTest {
             .transport(NettyTransport.builder().bind(peerAddress).build())
             .stateMachine(locks)
             .bootstrap(Members.of("1=" + peerAddress))
-            .preset()
             .start();
     address = FreePorts.address();
     serve();

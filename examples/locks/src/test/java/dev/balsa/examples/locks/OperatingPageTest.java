@@ -50,7 +50,6 @@ class OperatingPageTest {
     String address = FreePorts.address();
     var joiner =
         RaftNode.builder()
-            .preset()
             .self(4)
             .storage(Wal.in(log))
             .transport(NettyTransport.builder().bind(address).build())

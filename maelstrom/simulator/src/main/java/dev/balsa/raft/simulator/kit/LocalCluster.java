@@ -29,7 +29,8 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of one group in the test's JVM, with the preset and real threads, logs and sockets.
+ * The members of one group in the test's JVM, with the default options and real threads, logs and
+ * sockets.
  *
  * <pre>{@code
  * try (var cluster = LocalCluster.start(3, Codec.LONG, Total::new)) {
@@ -243,7 +244,6 @@ public final class LocalCluster<C, R, M extends TypedMachine<C, R>> implements A
             .transport(NettyTransport.builder().bind(address).build())
             .stateMachine(machine)
             .bootstrap(members)
-            .preset()
             .options(options -> options.checkRelease(false));
     runs.put(id, new Run<>(starter.start(builder, machine), machine));
   }

@@ -63,10 +63,10 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>The machine is the sole member of a real host with the preset, so codecs, sessions, rejections
- * and versions work as in production. The log is in memory. A durable machine gets a temporary
- * directory, which {@link #close} deletes. The clock starts at 2030-01-01T00:00:00Z, and only
- * {@link #advance} moves it.
+ * <p>The machine is the sole member of a real host with the default options, so codecs, sessions,
+ * rejections and versions work as in production. The log is in memory. A durable machine gets a
+ * temporary directory, which {@link #close} deletes. The clock starts at 2030-01-01T00:00:00Z, and
+ * only {@link #advance} moves it.
  *
  * <p><b>Threads.</b> Only the thread that has started it. The host runs on that thread, during the
  * calls of this class.
@@ -141,7 +141,7 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
   }
 
   /**
-   * As {@link #start(Codec, Supplier)}, with changes to the preset, such as {@code
+   * As {@link #start(Codec, Supplier)}, with changes to the options, such as {@code
    * maxCommandBytes}. Ticks, timeouts, threads, the scrub and periodic state checks cannot be
    * changed.
    */
@@ -181,7 +181,7 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
       Supplier<M> machines,
       Consumer<NodeOptions.Builder> changes,
       boolean hasTwin) {
-    NodeOptions.Builder options = NodeOptions.builder().preset();
+    NodeOptions.Builder options = NodeOptions.builder();
     changes.accept(options);
     // A sole member needs ticks only to start, and short ones would slow down a long advance.
     options

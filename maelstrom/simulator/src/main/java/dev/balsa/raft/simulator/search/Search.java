@@ -246,7 +246,7 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
     }
   }
 
-  /** Appends what the leader of a new group with the preset appends before the first command. */
+  /** Appends what the leader of a new strict group appends before the first command. */
   private void start(Replay<R, M> replay, boolean hasPast, SeededRandom chance) {
     OldRelease<?, ?> older = spec.older();
     MachineControl control = replay.control;
@@ -285,9 +285,9 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
     if (settings.lacksFeatureLevel(RaftHost.supportedFeatureLevel())) {
       replay.append(settings.featureLevelEntry(RaftHost.supportedFeatureLevel()));
     }
-    byte[] preset = settings.entry(List.of(settings.statement(true)), true, true);
-    if (preset != null) {
-      replay.append(preset);
+    byte[] strict = settings.entry(List.of(settings.statement(true)), true, true);
+    if (strict != null) {
+      replay.append(strict);
     }
   }
 
