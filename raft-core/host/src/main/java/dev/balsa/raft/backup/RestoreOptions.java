@@ -38,6 +38,8 @@ public record RestoreOptions(
 
   /**
    * The same with this {@link #service}, in hexadecimal as {@code balsa-admin verify} prints it.
+   * The restore of a shard then also accepts a backup that it cannot check, such as one that may be
+   * from before the shard was divided.
    *
    * @throws IllegalArgumentException if that is no service id
    */

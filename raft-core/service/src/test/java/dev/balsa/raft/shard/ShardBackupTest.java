@@ -529,7 +529,8 @@ class ShardBackupTest {
   }
 
   @Test
-  void belowLevel4AnOwnBackupOutlivesTheServiceIdAndANewerOneIsRefused() throws IOException {
+  void belowLevel4AnOwnBackupNeedsItsServiceIdAfterARestoreAndANewerOneIsRefused()
+      throws IOException {
     Backup newer = backUpAndWrite();
     hosts = new Hosts();
     hosts.featureLevel = 3;
@@ -546,7 +547,12 @@ class ShardBackupTest {
         hosts.on(host).restore(8, newer, Set.of(3L, 4L), named),
         ShardException.Reason.INVALID,
         "this cluster has level 3");
-    hosts.await(hosts.on(host).restore(8, backup, Set.of(3L, 4L)));
+    hosts.assertRefused(
+        hosts.on(host).restore(8, backup, Set.of(3L, 4L)),
+        ShardException.Reason.INVALID,
+        "cannot check that the backup");
+    RestoreOptions confirmed = options.ofService(backup.info().source().serviceText());
+    hosts.await(hosts.on(host).restore(8, backup, Set.of(3L, 4L), confirmed));
     assertThat(add(host, 8, 1)).isEqualTo(21);
   }
 

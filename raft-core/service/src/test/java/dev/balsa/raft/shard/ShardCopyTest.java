@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.backup.GroupImage;
+import dev.balsa.raft.backup.RestoreOptions;
 import dev.balsa.raft.diagnosis.Diagnosis;
 import dev.balsa.raft.diagnosis.Problem;
 import dev.balsa.raft.diagnosis.ProblemKind;
@@ -123,6 +124,48 @@ class ShardCopyTest {
     Applied<Long> third = add(9, "third", 1);
     assertThat(third.value()).isEqualTo(7);
     assertThat(Founding.generationOf(third.index())).isGreaterThan(Founding.generationOf(index));
+  }
+
+  @Test
+  void theSourceIsNotRestoredFromBeforeTheCopyUnlessThatIsConfirmed() throws IOException {
+    Backup before = begin();
+    hosts.await(copy(4, before));
+    add(SHARD, "second", 1);
+    RestoreOptions replacing = RestoreOptions.DEFAULTS.replacing();
+    String service = before.info().source().serviceText();
+    String refusal =
+        "shard 7 may have been divided since this backup, which lacks the copied, recovered or restored shards [8]";
+
+    hosts.assertRefused(
+        hosts.on(1).restore(SHARD, before, Set.of(), replacing), Reason.INVALID, refusal);
+    // A recovery removes the mark of a copy.
+    hosts.crash(4);
+    hosts.await(hosts.on(1).setCatalogVoters(Set.of(1L)));
+    hosts.crash(3);
+    hosts.run(5_000);
+    hosts.await(hosts.on(2).recover(hosts.await(hosts.on(2).planRecovery(COPY, 0))));
+    hosts.startAll();
+    hosts.assertRefused(
+        hosts.on(1).restore(SHARD, before, Set.of(), replacing),
+        Reason.INVALID,
+        "--service " + service);
+    assertThat(add(SHARD, "third", 1).value()).isEqualTo(7);
+
+    hosts.await(hosts.on(1).restore(SHARD, before, Set.of(), replacing.ofService(service)));
+    assertThat(hosts.propose(1, new Leases.Add(1))).isEqualTo(6);
+  }
+
+  @Test
+  void aCopyIsRestoredBesideItsSourceAndTheSourceOnceTheCopyIsDeleted() throws IOException {
+    Backup before = begin();
+    hosts.await(copy(4, before));
+    RestoreOptions replacing = RestoreOptions.DEFAULTS.replacing();
+
+    hosts.await(hosts.on(2).restore(COPY, backUp(4, COPY), Set.of(), replacing));
+    assertThat(add(COPY, "second", 1).value()).isEqualTo(6);
+    hosts.await(hosts.on(1).delete(COPY));
+    hosts.await(hosts.on(1).restore(SHARD, before, Set.of(), replacing));
+    assertThat(hosts.propose(1, new Leases.Add(2))).isEqualTo(7);
   }
 
   @Test

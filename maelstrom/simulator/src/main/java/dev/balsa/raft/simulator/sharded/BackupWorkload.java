@@ -17,7 +17,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -136,7 +135,7 @@ final class BackupWorkload {
     world.admin.insist(
         event,
         shard,
-        shards -> shards.restore(shard, backup, Set.of(), options),
+        Backups.restore(shard, backup, options),
         () -> {
           world.checker(shard).restoringTo = ShardChecker.NO_RESTORE;
           if (world.placements.doomed.remove(shard)) {

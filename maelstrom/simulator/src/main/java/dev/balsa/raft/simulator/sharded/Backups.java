@@ -4,6 +4,7 @@ package dev.balsa.raft.simulator.sharded;
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.backup.GroupImage;
+import dev.balsa.raft.backup.RestoreOptions;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftHost;
@@ -172,6 +173,30 @@ final class Backups {
     return out.toByteArray();
   }
 
+  /**
+   * Restores the shard, and confirms a backup that the host cannot check. That is always right,
+   * because a simulation has one service, and its copies take no keys from their sources.
+   */
+  static AdminClient.Action restore(long shard, Backup backup, RestoreOptions options) {
+    return shards ->
+        shards
+            .restore(shard, backup, Set.of(), options)
+            .exceptionallyCompose(
+                failure ->
+                    needsConfirmation(failure)
+                        ? shards.restore(
+                            shard,
+                            backup,
+                            Set.of(),
+                            options.ofService(backup.info().source().serviceText()))
+                        : CompletableFuture.failedFuture(failure));
+  }
+
+  private static boolean needsConfirmation(Throwable failure) {
+    String message = String.valueOf(failure.getMessage());
+    return message.contains("may have been divided") || message.contains("cannot check that");
+  }
+
   /** One attempt, unless an earlier one has succeeded. */
   void restoreShard(long shard, boolean mayFail) {
     Backup from = Objects.requireNonNull(backup);
@@ -184,7 +209,7 @@ final class Backups {
               // An interrupted attempt has installed the backup, and this one sets that aside.
               world.allMachines().forEach(each -> each.databases.beginRestore(shard));
               Server<?> host = world.member(Deployment.pick(info.replicas(), random));
-              AdminClient.Action restore = shards -> shards.restore(shard, from, Set.of());
+              AdminClient.Action restore = restore(shard, from, RestoreOptions.DEFAULTS);
               boolean isDone =
                   (mayFail && errors.oneIn(2))
                       ? callWithDiskError(ShardEvent.RESTORE_DISK_ERROR, host, restore)
