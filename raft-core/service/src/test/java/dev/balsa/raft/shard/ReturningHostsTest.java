@@ -85,9 +85,9 @@ class ReturningHostsTest {
             node.readLocally(() -> 0),
             node.readAtLeast(1, () -> 0),
             node.readWhen(() -> 0, any -> true, wait));
-    for (CompletableFuture<?> call : calls) {
-      assertThat(RaftException.from(hosts.failureOf(call)))
-          .as("call %s on host %s", calls.indexOf(call), host)
+    for (int i = 0; i < calls.size(); i++) {
+      assertThat(RaftException.from(hosts.failureOf(calls.get(i))))
+          .as("call %s on host %s", i, host)
           .isInstanceOf(RefusedException.class)
           .hasMessageContaining("may have been moved or recovered");
     }
