@@ -11,6 +11,7 @@ import dev.balsa.examples.kv.tls.Members;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -64,5 +65,8 @@ class DeploymentTest {
                 .toArray(String[]::new));
     assertThat(config.cluster().peerUrls()).hasSize(3);
     assertThat(config.cluster().self()).isEqualTo("balsa-kv-1");
+    for (String host : List.of("balsa-kv-client:2379", "balsa-kv-1.balsa-kv.n.svc:2379")) {
+      assertThat(config.options().http().listsHost(host)).as(host).isTrue();
+    }
   }
 }

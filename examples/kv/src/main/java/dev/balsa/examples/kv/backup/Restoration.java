@@ -36,7 +36,7 @@ final class Restoration {
    * What the snapshot stands for: the first entry, which no log has. At index 0 there is nothing,
    * and a member that begins with nothing would be taken for one that is up to date.
    */
-  private static final EntryId BEGINNING = new EntryId(1, 1);
+  static final EntryId BEGINNING = new EntryId(1, 1);
 
   private final Path file;
   private final InitialCluster cluster;
@@ -84,6 +84,30 @@ final class Restoration {
     } catch (IOException e) {
       throw cannotRestore(e);
     }
+    CRC32 sum = checksum();
+    long fileChecksum = sum.getValue();
+    // The cluster id covers all that decides the restored state.
+    sum.update(ByteBuffer.allocate(Long.BYTES).putLong(bump.amount()).array());
+    long clusterId = cluster.restoredClusterId((int) sum.getValue());
+    RestoreHistory history = new RestoreHistory(file);
+    RestoreHistory.Restore restore =
+        new RestoreHistory.Restore(
+            fileChecksum,
+            bump.amount(),
+            Long.toHexString(clusterId),
+            Long.toHexString(cluster.memberId()),
+            directory);
+    if (!bump.isExplicit()) {
+      history.requireNewRevisions(restore);
+    }
+    long revision = install(source, clusterId);
+    if (bump.isWanted()) {
+      history.add(restore);
+    }
+    return revision;
+  }
+
+  private long install(Source source, long clusterId) throws IOException {
     // Under another name until it is whole: a member started on a part of it would found an empty
     // cluster.
     boolean exists = Files.exists(directory);
@@ -94,7 +118,7 @@ final class Restoration {
     delete(unfinished);
     long revision;
     try {
-      revision = make(unfinished, source);
+      revision = make(unfinished, source, clusterId);
     } catch (IOException | RuntimeException | Error e) {
       delete(unfinished);
       throw e;
@@ -112,20 +136,18 @@ final class Restoration {
     return revision;
   }
 
-  /** Of all that decides the restored state. Not CRC-32C: an exported log embeds that sum. */
-  private int checksum() throws IOException {
+  /** Of the file. Not CRC-32C: an exported log embeds that sum. */
+  private CRC32 checksum() throws IOException {
     CRC32 sum = new CRC32();
     try (InputStream in = new CheckedInputStream(Files.newInputStream(file), sum)) {
       in.transferTo(OutputStream.nullOutputStream());
     }
-    sum.update(ByteBuffer.allocate(Long.BYTES).putLong(bump.amount()).array());
-    return (int) sum.getValue();
+    return sum;
   }
 
-  private long make(Path unfinished, Source source) throws IOException {
+  private long make(Path unfinished, Source source, long clusterId) throws IOException {
     SnapshotMetadata snapshot = new SnapshotMetadata(BEGINNING, cluster.members().membership());
-    try (Wal wal =
-        Wal.openOrFormat(unfinished, cluster.restoredClusterId(checksum()), cluster.memberId())) {
+    try (Wal wal = Wal.openOrFormat(unfinished, clusterId, cluster.memberId())) {
       long revision;
       try (SnapshotStore.Sink state = wal.snapshots().create(KvMember.GROUP, snapshot)) {
         try {

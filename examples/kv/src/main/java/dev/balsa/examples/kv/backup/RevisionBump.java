@@ -2,11 +2,13 @@
 package dev.balsa.examples.kv.backup;
 
 import dev.balsa.examples.kv.machine.MachineSnapshot;
-import dev.balsa.examples.kv.store.State;
-import dev.balsa.examples.kv.store.StoreSnapshot;
+import dev.balsa.examples.kv.settings.ServerOptions;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -18,6 +20,14 @@ final class RevisionBump {
   /** Leaves the store room to grow without overflow. */
   static final long MAX_REVISION = 1L << 62;
 
+  /**
+   * What each restore number above 1 adds. A thousand default bumps fit in between, for the forced
+   * recoveries of the earlier restore. With number 999 a revision is still exact in JSON.
+   */
+  private static final long PER_NUMBER = 1_000 * ServerOptions.DEFAULT_REVISION_BUMP;
+
+  private static final Pattern TOKEN_NUMBER = Pattern.compile("(?<!\\d)\\d{1,3}$");
+
   @Spec(Spec.Target.MIXEE)
   @SuppressWarnings("NullAway.Init") // Set by picocli.
   private CommandSpec command;
@@ -26,32 +36,50 @@ final class RevisionBump {
       names = "--bump-revision",
       paramLabel = "N",
       description =
-          "add N to the saved revision; choose more than the writes since the backup, such as"
-              + " 1000000000. Needs --mark-compacted")
+          "add N to the saved revision and compact there, so that watches from before the restore"
+              + " end with a compaction error; 0 keeps the history and reuses revisions, as etcd does"
+              + " (default: 1000000000, and 10^12 more for each number above 1 at the end of"
+              + " --initial-cluster-token)")
+  private @Nullable Long given;
+
+  @Option(names = "--mark-compacted", description = "implied by a --bump-revision above 0")
+  private @Nullable Boolean isCompacted;
+
   private long amount;
 
-  @Option(
-      names = "--mark-compacted",
-      description =
-          "compact at the new revision, so that watches from before the restore end with a"
-              + " compaction error. Needs --bump-revision")
-  private boolean isCompacted;
-
-  /** Refuses values and combinations that make no sense. */
-  void check() {
+  /** Settles the amount for a cluster with this token, and refuses flags that make no sense. */
+  void check(String token) {
+    amount = given == null ? defaultFor(token) : given;
     if (amount < 0 || amount > MAX_REVISION) {
       throw new ParameterException(
           command.commandLine(),
           "--bump-revision must be between 0 and " + MAX_REVISION + ", not " + amount);
     }
     // With either alone, a watcher would still miss events without an error.
-    if (isWanted() != isCompacted) {
+    if (isCompacted != null && isWanted() != isCompacted) {
       throw new ParameterException(
           command.commandLine(),
           isCompacted
               ? "--mark-compacted requires --bump-revision greater than 0"
-              : "--mark-compacted is required if --bump-revision is greater than 0");
+              : "--mark-compacted=false requires --bump-revision 0");
     }
+  }
+
+  /** Depends only on the flags, because each member restores alone. */
+  private static long defaultFor(String token) {
+    Matcher digits = TOKEN_NUMBER.matcher(token);
+    int number = digits.find() ? Math.max(1, Integer.parseInt(digits.group())) : 1;
+    return ServerOptions.DEFAULT_REVISION_BUMP + (number - 1) * PER_NUMBER;
+  }
+
+  /** The lowest number at the end of a token whose revisions are well above this bump. */
+  static long numberAbove(long bump) {
+    return bump / PER_NUMBER + 2;
+  }
+
+  /** Whether the operator has chosen the amount. */
+  boolean isExplicit() {
+    return given != null;
   }
 
   long amount() {
@@ -62,15 +90,12 @@ final class RevisionBump {
     return amount > 0;
   }
 
-  /** Writes the state, bumped if that was asked for; returns its revision. */
+  /** Writes the state, bumped unless that was turned off; returns its revision. */
   long write(MachineSnapshot saved, OutputStream out) throws IOException {
-    State state = saved.contents().state();
-    if (isWanted()) {
-      state = state.compactedAt(bumped(state.revision()));
-    }
-    new MachineSnapshot(saved.notes(), new StoreSnapshot(state, saved.contents().leases()))
-        .writeTo(out);
-    return state.revision();
+    MachineSnapshot written =
+        isWanted() ? saved.compactedAt(bumped(saved.contents().state().revision())) : saved;
+    written.writeTo(out);
+    return written.contents().state().revision();
   }
 
   /** The revision that a store at the saved one is raised to. */
@@ -89,8 +114,7 @@ final class RevisionBump {
           "warning: revisions after "
               + revision
               + " will be used again, so clients that watch or cache across this restore can miss"
-              + " events without an error. Restart them, or restore with --bump-revision 1000000000"
-              + " --mark-compacted");
+              + " events without an error. Restart them, or restore without --bump-revision 0");
     }
   }
 }

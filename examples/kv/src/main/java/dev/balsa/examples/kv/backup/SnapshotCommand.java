@@ -113,7 +113,7 @@ public final class SnapshotCommand implements Runnable {
       footer = {
         "",
         "  balsa-kv snapshot restore backup.db --name a --data-dir /var/lib/kv \\",
-        "      --initial-cluster a=http://10.0.0.1:2380,b=http://10.0.0.2:2380 --initial-cluster-token second",
+        "      --initial-cluster a=http://10.0.0.1:2380,b=http://10.0.0.2:2380 --initial-cluster-token restore-1",
         "",
         "Exit status: 0 done, 1 not possible, with the reason and nothing changed, 2 wrong usage."
       })
@@ -153,7 +153,7 @@ public final class SnapshotCommand implements Runnable {
     @Override
     public Integer call() throws IOException {
       InitialCluster cluster = member.cluster(List.of(ServerCommand.DEFAULT_PEER_URL));
-      bump.check();
+      bump.check(cluster.token());
       if (!walDirectory.isBlank()
           && !new WalDirectory(Path.of(walDirectory.strip()), member.dataDirectory())
               .isInDataDirectory()) {

@@ -25,6 +25,7 @@ import dev.balsa.examples.kv.proto.TxnRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
+import java.util.Optional;
 
 /** A request as an entry of the log: one byte that says which, and the request's own bytes. */
 public final class Command {
@@ -153,6 +154,17 @@ public final class Command {
           mayTakeLong(decode(command, CommandOfUser.parser()).getCommand().toByteArray());
       case OF_MEMBER -> mayTakeLong(within(command));
       default -> false;
+    };
+  }
+
+  /** The change of users or roles that this command asks for, if any. */
+  public static Optional<AccountChange> accountChangeIn(byte[] command) {
+    return switch (command[0]) {
+      case CHANGE_ACCOUNTS -> Optional.of(decode(command, AccountChange.parser()));
+      case OF_USER ->
+          accountChangeIn(decode(command, CommandOfUser.parser()).getCommand().toByteArray());
+      case OF_MEMBER -> accountChangeIn(within(command));
+      default -> Optional.empty();
     };
   }
 

@@ -55,6 +55,12 @@ public record MachineSnapshot(ClusterNotes notes, StoreSnapshot contents)
             contents.state(), contents.leases().stream().map(Lease::forAnotherLog).toList()));
   }
 
+  /** The same keys at a later revision, without the history before it. */
+  public MachineSnapshot compactedAt(long revision) {
+    return new MachineSnapshot(
+        notes, new StoreSnapshot(contents.state().compactedAt(revision), contents.leases()));
+  }
+
   @Override
   public void writeTo(OutputStream out) throws IOException {
     DataOutputStream data = new DataOutputStream(new BufferedOutputStream(out, BUFFER_BYTES));

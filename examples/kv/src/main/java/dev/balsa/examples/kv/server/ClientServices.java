@@ -97,7 +97,9 @@ final class ClientServices {
         new ProtocolSwitch(
             tls.port(),
             connections.clientPort,
-            HttpRoutes.ofClientPort(context, metrics, config.options().http(), gateway)::newHandler,
+            HttpRoutes.ofClientPort(
+                    context, metrics, config.options().http(), config.hosts(), gateway)
+                ::newHandler,
             new DirectMethods(ClientPort.guard(keys, door), metrics.calls()));
     return ClientPort.open(
         loops.clients(),

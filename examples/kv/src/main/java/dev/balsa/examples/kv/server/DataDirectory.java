@@ -3,6 +3,7 @@ package dev.balsa.examples.kv.server;
 
 import dev.balsa.examples.kv.server.membership.PeerUrls;
 import dev.balsa.examples.kv.server.membership.Survey;
+import dev.balsa.examples.kv.server.request.Replay;
 import dev.balsa.examples.kv.settings.Volume;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.Member;
@@ -39,6 +40,7 @@ final class DataDirectory {
   private final Survey survey;
   private final WalConfig log;
   private boolean lacksEntries;
+  private Replay replay = Replay.NONE;
 
   DataDirectory(MemberConfig config, Survey survey) {
     this.config = config;
@@ -64,7 +66,7 @@ final class DataDirectory {
     }
   }
 
-  private static Membership lastMembership(Wal wal) throws IOException {
+  static Membership lastMembership(Wal wal) throws IOException {
     if (!wal.storedGroups().contains(KvMember.GROUP)) {
       return Membership.NONE;
     }
@@ -81,6 +83,11 @@ final class DataDirectory {
   /** Whether the log, as it was opened, may lack entries that this member had applied before. */
   boolean lacksEntries() {
     return lacksEntries;
+  }
+
+  /** What the log held when it was opened; nothing if it {@link #lacksEntries}. */
+  Replay replay() {
+    return replay;
   }
 
   private static boolean lacksEntries(Wal wal) throws IOException {
@@ -115,7 +122,13 @@ final class DataDirectory {
       Wal wal = openOrFormat(directory);
       try {
         forced.record();
+        if (config.options().revisionBump() > 0 && ForcedRevision.isDue(wal)) {
+          wal.close();
+          ForcedRevision.raise(log, config.options().revisionBump());
+          wal = Wal.open(log);
+        }
         lacksEntries = lacksEntries(wal);
+        replay = lacksEntries ? Replay.NONE : Replay.of(wal, KvMember.GROUP);
       } catch (IOException e) {
         wal.close();
         throw e;

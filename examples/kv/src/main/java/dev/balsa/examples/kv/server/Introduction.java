@@ -91,7 +91,7 @@ final class Introduction {
           log.info("member {} is catching up with its leader; {}", config.name(), progress.get());
         } else {
           log.warn(
-              "member {} serves no writes yet ({}); it needs a majority of the members",
+              "member {} serves no writes yet ({}); it needs a majority of the members, and a new cluster needs all of them once",
               config.name(),
               error.status().getDescription());
         }

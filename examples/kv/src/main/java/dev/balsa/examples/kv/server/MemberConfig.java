@@ -122,7 +122,8 @@ public record MemberConfig(
             listenClientUrls,
             listenMetricsUrls,
             options.httpUrls(),
-            List.of(listenPeerUrl))
+            List.of(listenPeerUrl),
+            cluster.peerUrls().getOrDefault(name(), List.of()))
         .flatMap(List::stream)
         .filter(url -> url.startsWith("http"))
         .map(url -> Url.parse(url).host())

@@ -54,7 +54,7 @@ final class MemberNode {
           .transport(transport)
           .stateMachine(machine)
           .listener(listener)
-          .requireAllFounders(config.options().requireAllFounders())
+          .requireAllFounders(true)
           .loop(loops.raft())
           .options(
               options ->

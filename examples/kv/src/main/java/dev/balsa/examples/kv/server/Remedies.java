@@ -119,8 +119,7 @@ final class Remedies {
         + "    balsa-kv snapshot restore BACKUP"
         + nameAndDirectory()
         + " --initial-advertise-peer-urls "
-        + peerUrls()
-        + " --bump-revision 1000000000 --mark-compacted";
+        + peerUrls();
   }
 
   private String nameAndDirectory() {

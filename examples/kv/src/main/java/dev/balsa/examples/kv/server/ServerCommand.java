@@ -300,7 +300,7 @@ public final class ServerCommand implements Callable<MemberConfig> {
     Duration progress =
         GoDuration.interval("--watch-progress-notify-interval", watchProgress, warnings::add);
     InitialCluster cluster = member.clusterToStart(List.of(urls.ownPeerUrl()), warnings::add);
-    urls.checkCluster(cluster, warnings::add);
+    urls.checkCluster(cluster, MemberFlags.hasLog(member.dataDirectory()), warnings::add);
     member.checkEtcdDirectory(warnings::add);
     return new MemberConfig(
         cluster,

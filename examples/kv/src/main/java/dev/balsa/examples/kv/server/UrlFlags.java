@@ -91,11 +91,16 @@ final class UrlFlags {
     return certificates;
   }
 
-  void checkCluster(InitialCluster cluster, Consumer<String> warn) {
+  void checkCluster(InitialCluster cluster, boolean hasData, Consumer<String> warn) {
     if (!isSecure(listenPeerUrls.get(0))
         && cluster.peerUrls().values().stream().flatMap(List::stream).anyMatch(this::isSecure)) {
-      warn.accept(
-          "peer traffic is not encrypted: the cluster's peer URLs ask for TLS, but --listen-peer-urls does not");
+      String problem =
+          "peer traffic is not encrypted: the cluster's peer URLs ask for TLS, but --listen-peer-urls does not";
+      // The --initial-* flags of a member with data may be left over from before a switch.
+      if (!hasData) {
+        throw wrong(problem + "; use https:// in all of them, or http://");
+      }
+      warn.accept(problem);
     }
     boolean hasUnixPeers = Url.parse(listenPeerUrls.get(0)).socket() != null;
     if (cluster.peerUrls().size() > 1) {

@@ -7,9 +7,10 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The flags of etcd 3.4 to 3.7 that a member does not implement. Each is either ignored with one
- * log line, or refused. A flag that affects security, durability or which data is used must be
- * refused. To implement one, declare a picocli option and delete it here.
+ * The flags of etcd 3.4 to 3.7 that a member does not implement, and its own that have no effect.
+ * Each is either ignored with one log line, or refused. A flag that affects security, durability or
+ * which data is used must be refused. To implement one, declare a picocli option and delete it
+ * here.
  *
  * <p>Names have no dashes in front and no {@code experimental-} prefix. A boolean ends in "?".
  */
@@ -41,6 +42,7 @@ public final class EtcdFlags {
               ignored("max-snapshots max-wals", "files are deleted once a snapshot replaces them"),
               ignored("next-cluster-version-compatible?", "feature levels govern upgrades"),
               ignored("pre-vote?", "pre-vote is always on"),
+              ignored("require-all-founders?", "the first election always needs all founders"),
               ignored(
                   "initial-election-tick-advance? raft-read-timeout raft-write-timeout"
                       + " downgrade-check-time wait-cluster-ready-timeout",

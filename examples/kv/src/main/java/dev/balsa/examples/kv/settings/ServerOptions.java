@@ -16,9 +16,9 @@ import org.jspecify.annotations.NullMarked;
  * @param httpUrls if there are any, HTTP is served there and the client URLs serve only gRPC
  * @param morePeerUrls where it listens for members besides the first peer URL
  * @param forceNewCluster whether its log becomes that of a new one-member cluster
+ * @param revisionBump by how much the first start after a forced recovery raises the revision
  * @param autoRepair whether it repairs corrupt or lost data instead of stopping
  * @param scrubBytesPerSecond how fast it verifies its files in the background; 0 for never
- * @param requireAllFounders whether the first election needs the votes of all founding members
  * @param maxLoopStall how long its event loop may be blocked until liveness fails; zero for ever
  * @param replaceAfter how long a voter may be silent until a learner replaces it; zero for ever
  */
@@ -31,41 +31,20 @@ public record ServerOptions(
     List<String> httpUrls,
     List<String> morePeerUrls,
     boolean forceNewCluster,
+    long revisionBump,
     boolean autoRepair,
     long scrubBytesPerSecond,
-    boolean requireAllFounders,
     Duration maxLoopStall,
     Duration replaceAfter) {
+  /**
+   * How far a restore or a forced recovery raises the revision. It is a constant because each
+   * member restores alone. It exceeds a day of 10,000 writes per second.
+   */
+  public static final long DEFAULT_REVISION_BUMP = 1_000_000_000;
+
   /** The options of a member without flags. */
   public static final ServerOptions DEFAULTS =
       new OptionFlags().check(List.of(), List.of(), warning -> {});
-
-  /** With a liveness that no blocked loop fails, and no replacement of silent voters. */
-  public ServerOptions(
-      Limits limits,
-      KeepAlive keepAlive,
-      HttpOptions http,
-      Set<FeatureGate> gates,
-      List<String> httpUrls,
-      List<String> morePeerUrls,
-      boolean forceNewCluster,
-      boolean autoRepair,
-      long scrubBytesPerSecond,
-      boolean requireAllFounders) {
-    this(
-        limits,
-        keepAlive,
-        http,
-        gates,
-        httpUrls,
-        morePeerUrls,
-        forceNewCluster,
-        autoRepair,
-        scrubBytesPerSecond,
-        requireAllFounders,
-        Duration.ZERO,
-        Duration.ZERO);
-  }
 
   /**
    * HTTP/2 pings. Zero disables each.

@@ -152,13 +152,13 @@ class DivergenceTest {
     }
   }
 
-  /** Starts two members, and gives the third, which is not started yet, the initial check. */
+  /** Founds the cluster, stops the third member, and gives its next start the initial check. */
   private void prepareInitialCheck(String third) {
     List<String> flags = new ArrayList<>(QUICK);
     flags.add("--corrupt-check-time=0");
     restoreFrom(flags, "right", "right", third);
-    members.join(1);
-    members.join(2);
+    members.found();
+    members.stop(3);
     put(to(members, 1), "b", "1");
     // The check waits for two election timeouts and five seconds.
     flags.addAll(List.of("--feature-gates=InitialCorruptCheck=true", "--election-timeout=30000"));
@@ -264,7 +264,7 @@ class DivergenceTest {
     for (int i = 0; i < 200; i++) {
       put(first, "k" + i % 7, "" + i);
     }
-    HashKVRequest at = HashKVRequest.newBuilder().setRevision(150).build();
+    HashKVRequest at = HashKVRequest.newBuilder().setRevision(1_000_000_150).build();
     int hash = MaintenanceGrpc.newBlockingStub(first).hashKV(at).getHash();
     for (int member = 1; member <= 3; member++) {
       ManagedChannel channel = to(members, member);

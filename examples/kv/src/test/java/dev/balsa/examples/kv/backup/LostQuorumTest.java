@@ -4,6 +4,7 @@ package dev.balsa.examples.kv.backup;
 import static dev.balsa.raft.waiting.Waits.awaitSuccess;
 import static dev.balsa.raft.waiting.Waits.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.balsa.examples.kv.conformance.OurMembers;
@@ -134,6 +135,15 @@ class LostQuorumTest {
     long clusterId = all(survivor).getHeader().getClusterId();
     assertThat(clusterId).isNotEqualTo(before.getHeader().getClusterId());
     assertThat(all(survivor).getKvsList()).isEqualTo(before.getKvsList()).hasSize(8);
+    long bumped = before.getHeader().getRevision() + 1_000_000_000;
+    assertThat(all(survivor).getHeader().getRevision()).isEqualTo(bumped);
+    RangeRequest lost =
+        RangeRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("k1"))
+            .setRevision(before.getHeader().getRevision() + 1)
+            .build();
+    assertThatThrownBy(() -> KVGrpc.newBlockingStub(survivor).range(lost))
+        .hasMessageContaining("has been compacted");
     Member self = awaitMembers(survivor, 1).get(0);
     assertThat(self.getPeerURLsList()).containsExactly(members.peerUrl(1));
     assertThat(self.getClientURLsList()).containsExactly("http://" + members.endpoint(1));
@@ -158,13 +168,17 @@ class LostQuorumTest {
     put(added, "later", 0);
     assertThat(all(added).getHeader().getClusterId()).isEqualTo(clusterId);
     assertThat(all(to(members, 1)).getCount()).isEqualTo(8);
+    assertThat(all(added).getKvsList()).isEqualTo(all(to(members, 1)).getKvsList());
+    long revision = all(added).getHeader().getRevision();
+    assertThat(revision).isBetween(bumped + 2, bumped + 1_000);
 
     // A start without the flag arms it for the next disaster.
     members.close();
     members.start(4, "existing");
     members.close();
-    members.start(4, "existing", FORCE);
+    members.start(4, "existing", FORCE, "--bump-revision=0");
     assertThat(all(to(members, 4)).getCount()).isEqualTo(8);
+    assertThat(all(to(members, 4)).getHeader().getRevision()).isEqualTo(revision);
     assertThat(awaitMembers(to(members, 4), 1).get(0).getName()).isEqualTo("member-4");
   }
 

@@ -219,6 +219,13 @@ class RepairingMemberTest {
     members.start(1, "new");
     assertThat(count(1, "first", false)).isOne();
     assertThat(count(1, "third", false)).isZero();
+    RangeRequest any = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
+    long revision = keys(1).range(any).getHeader().getRevision();
+    assertThat(revision).as("above those of the lost writes").isGreaterThan(1_000_000_000);
+
+    members.close();
+    members.start(1, "new");
+    assertThat(keys(1).range(any).getHeader().getRevision()).isEqualTo(revision);
   }
 
   @Test

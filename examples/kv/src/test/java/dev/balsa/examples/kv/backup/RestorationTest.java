@@ -9,6 +9,7 @@ import com.google.protobuf.ByteString;
 import dev.balsa.examples.kv.Main;
 import dev.balsa.examples.kv.conformance.OurMembers;
 import dev.balsa.examples.kv.e2e.Shell;
+import dev.balsa.examples.kv.launcher.LocalCluster;
 import dev.balsa.examples.kv.proto.ClusterGrpc;
 import dev.balsa.examples.kv.proto.KVGrpc;
 import dev.balsa.examples.kv.proto.LeaseGrantRequest;
@@ -35,6 +36,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -147,7 +149,7 @@ class RestorationTest {
     fresh.found();
     ManagedChannel first = to(fresh, 1);
     RangeResponse restored = all(first);
-    assertThat(restored.getHeader().getRevision()).isEqualTo(3);
+    assertThat(restored.getHeader().getRevision()).isEqualTo(1_000_000_003);
     assertThat(restored.getHeader().getClusterId())
         .isNotEqualTo(all(saved).getHeader().getClusterId());
     assertThat(restored.getKvsList()).isEqualTo(all(saved).getKvsList().subList(0, 2));
@@ -167,7 +169,7 @@ class RestorationTest {
   }
 
   @Test
-  void aWatchFromBeforeABumpedRestoreEndsWithACompactionError() throws Exception {
+  void aWatchFromBeforeARestoreEndsWithACompactionError() throws Exception {
     OurMembers old = cluster("old", 1);
     old.startAll();
     ManagedChannel saved = to(old, 1);
@@ -182,14 +184,14 @@ class RestorationTest {
             restore(
                 file,
                 Stream.concat(fresh.identity(1).stream(), Stream.of(more.split(" "))).toList());
-    assertThat(restoreWith.apply("--bump-revision 1000")).isEqualTo(2);
-    assertThat(restoreWith.apply("--mark-compacted")).isEqualTo(2);
+    assertThat(restoreWith.apply("--bump-revision 1000 --mark-compacted=false")).isEqualTo(2);
+    assertThat(restoreWith.apply("--bump-revision 0 --mark-compacted")).isEqualTo(2);
     assertThat(restoreWith.apply("--bump-revision=-1")).isEqualTo(2);
     assertThat(restoreWith.apply("--mark-compacted --bump-revision " + (1L << 62))).isEqualTo(1);
-    assertThat(restoreWith.apply("--bump-revision 1000 --mark-compacted")).isZero();
+    assertThat(restore(file, fresh.identity(1))).isZero();
     fresh.startAll();
     ManagedChannel restored = to(fresh, 1);
-    assertThat(all(restored).getHeader().getRevision()).isEqualTo(1003);
+    assertThat(all(restored).getHeader().getRevision()).isEqualTo(1_000_000_003);
     assertThat(all(restored).getKvsList()).isEqualTo(all(saved).getKvsList());
 
     ClientCall<WatchRequest, WatchResponse> watch =
@@ -202,9 +204,67 @@ class RestorationTest {
     assertThat(responses.next().getCreated()).isTrue();
     WatchResponse end = responses.next();
     assertThat(end.getCanceled()).isTrue();
-    assertThat(end.getCompactRevision()).isEqualTo(1003);
+    assertThat(end.getCompactRevision()).isEqualTo(1_000_000_003);
     put(restored, "b", "3", 0);
-    assertThat(all(restored).getKvs(1).getModRevision()).isEqualTo(1004);
+    assertThat(all(restored).getKvs(1).getModRevision()).isEqualTo(1_000_000_004);
+
+    OurMembers asEtcd = cluster("as-etcd", 1);
+    assertThat(restore(file, with(asEtcd, "--bump-revision=0"))).isZero();
+    asEtcd.startAll();
+    assertThat(all(to(asEtcd, 1)).getHeader().getRevision()).isEqualTo(3);
+    RangeRequest past = RangeRequest.newBuilder().setKey(bytes("a")).setRevision(2).build();
+    assertThat(KVGrpc.newBlockingStub(to(asEtcd, 1)).range(past).getKvs(0).getValue())
+        .isEqualTo(bytes("1"));
+  }
+
+  @Test
+  void aSecondRestoreOfOneBackupNeedsATokenThatKeepsRevisionsFromRepeating() throws IOException {
+    Path file = backups().get(0);
+    OurMembers unused = cluster("unused", 1);
+    assertThat(restore(file, unused.identity(1))).isZero();
+    OurMembers first = cluster("first", 1);
+    assertThat(restore(file, first.identity(1))).as("no restore has served").isZero();
+    first.startAll();
+    put(to(first, 1), "lock", "first", 0);
+    long issued = all(to(first, 1)).getHeader().getRevision();
+
+    OurMembers second = cluster("second", 1);
+    assertThat(restore(file, second.identity(1))).as("while it runs").isEqualTo(1);
+    first.close();
+    assertThat(restore(file, second.identity(1))).as("once it has run").isEqualTo(1);
+    LocalCluster.deleteTree(directory.resolve("first"));
+    assertThat(restore(file, first.identity(1))).as("once it is lost").isEqualTo(1);
+    assertThat(restore(file, with(second, "--initial-cluster-token=restore-1"))).isEqualTo(1);
+    assertThat(directory.resolve("second/member-1")).doesNotExist();
+
+    assertThat(restore(file, with(second, "--initial-cluster-token=restore-2"))).isZero();
+    second.start(1, "new", "--initial-cluster-token=restore-2");
+    assertThat(all(to(second, 1)).getHeader().getRevision())
+        .isGreaterThan(issued)
+        .isEqualTo(1_001_000_000_002L);
+
+    assertThat(restore(file, with(first, "--bump-revision=1000000000"))).isZero();
+    Files.copy(directory.resolve("b"), file, StandardCopyOption.REPLACE_EXISTING);
+    assertThat(restore(file, cluster("third", 1).identity(1))).as("another backup").isZero();
+  }
+
+  @Test
+  @DisabledOnOs(OS.WINDOWS)
+  void foundersAreRestoredWhileOthersRunAndWhereNothingCanBeRecorded() throws IOException {
+    List<Path> files = backups();
+    OurMembers fresh = cluster("fresh", 2);
+    for (int member = 1; member <= 2; member++) {
+      assertThat(restore(files.get(0), fresh.identity(member))).isZero();
+      fresh.start(member, "new");
+    }
+    assertThat(all(to(fresh, 1)).getKvsList()).hasSize(1);
+
+    Files.createSymbolicLink(directory.resolve(".b.restores"), directory.resolve("absent/file"));
+    assertThat(restore(files.get(1), cluster("other", 1).identity(1))).isZero();
+  }
+
+  private static List<String> with(OurMembers members, String flag) {
+    return Stream.concat(members.identity(1).stream(), Stream.of(flag)).toList();
   }
 
   @Test
@@ -290,13 +350,13 @@ class RestorationTest {
     assertThat(restore(files.get(isBumped ? 0 : 1), flags)).isZero();
 
     fresh.startAll();
-    put(to(fresh, 2), "c", "1", 0);
     assertThatThrownBy(() -> fresh.terminated(1).get(DEADLINE_SECONDS, TimeUnit.SECONDS))
         .hasMessageContaining("same backup");
 
     fresh.stop(1);
     Files.move(directory.resolve("fresh/member-1"), directory.resolve("refused"));
     fresh.start(1, "new");
+    put(to(fresh, 2), "c", "1", 0);
     assertThat(all(to(fresh, 1)).getKvsList()).isEqualTo(all(to(fresh, 2)).getKvsList()).hasSize(2);
   }
 

@@ -191,7 +191,8 @@ class EtcdImportTest {
         .containsEntry("watch from 5", "compacted at 6")
         .containsEntry("reader reads txn/1", 1L)
         .containsKeys("watch from 7", "lease -4", "user certified", "role some");
-    for (ManagedChannel member : restored(file, 2, "--initial-memory-map-size=1024")) {
+    for (ManagedChannel member :
+        restored(file, 2, "--bump-revision=0 --initial-memory-map-size=1024")) {
       assertThat(ApiAnswers.of(member, PASSWORDS)).isEqualTo(expected);
       AuthenticateRequest passwordless =
           AuthenticateRequest.newBuilder().setName("certified").build();
@@ -212,7 +213,9 @@ class EtcdImportTest {
     Path copied = etcd.member(1).dataDirectory().resolve("member/snap/db");
 
     assertThat(restore(copied, members(1), 1, "")).isEqualTo(1);
-    assertThat(ApiAnswers.of(restored(copied, 1, "--skip-hash-check").get(0), Map.of()))
+    assertThat(
+            ApiAnswers.of(
+                restored(copied, 1, "--skip-hash-check --bump-revision=0").get(0), Map.of()))
         .isEqualTo(expected);
 
     ManagedChannel bumped = restored(saved, 1, "--bump-revision 10 --mark-compacted").get(0);

@@ -362,10 +362,12 @@ class GatewayTest {
     assertThat(http.post("/v3/kv/put", PUT, "Host: b.example").status()).isEqualTo(421);
     assertThat(http.post("/v3/kv/put", PUT).status()).isEqualTo(421);
     assertThat(call("kv/range", KEY, "Host: [::1]:2379")).isEqualTo("{}");
-    assertThat(
-            http.post("/v3/kv/range", KEY, "Host: localhost", "Origin: https://b.example")
-                .headers())
-        .doesNotContainKey(allowed);
+    Response foreign =
+        http.post("/v3/kv/range", KEY, "Host: localhost", "Origin: https://b.example");
+    assertThat(foreign.status()).isEqualTo(403);
+    assertThat(foreign.headers()).doesNotContainKey(allowed);
+    assertThat(call("kv/range", KEY, "Host: localhost", "Origin: https://a.example"))
+        .isEqualTo("{}");
     Response preflight =
         http.send(
                 "OPTIONS /v3/kv/put HTTP/1.1\r\nHost: localhost:1\r\nOrigin: https://a.example\r\n\r\n")
@@ -375,10 +377,66 @@ class GatewayTest {
   }
 
   @Test
+  void byDefaultNoWebPageCallsTheGateway() throws Exception {
+    start("--advertise-client-urls=http://kv.example:2379");
+    for (String origin : List.of("https://page.example", "http://localhost:8080", "null")) {
+      Response refused = http.post("/v3/kv/put", PUT, "Host: localhost", "Origin: " + origin);
+      assertThat(refused.status()).isEqualTo(403);
+      assertThat(refused.body()).contains(origin, "--cors");
+    }
+    assertThat(http.post("/v3/kv/put", PUT, "Sec-Fetch-Site: cross-site").status()).isEqualTo(403);
+    for (String request :
+        List.of(
+            "OPTIONS /v3/kv/put HTTP/1.1",
+            "GET /v3/watch HTTP/1.1\r\nUpgrade: websocket\r\nConnection: Upgrade")) {
+      HttpConnection page = connect().send(request + "\r\nOrigin: https://page.example\r\n\r\n");
+      assertThat(page.response().status()).as(request).isEqualTo(403);
+    }
+    for (String host : List.of("page.example", "127.0.0.1.page.example:2379", "kv.example.net")) {
+      Response refused = http.post("/v3/kv/put", PUT, "Host: " + host);
+      assertThat(refused.status()).isEqualTo(421);
+      assertThat(refused.body()).contains(host, "--host-whitelist");
+    }
+    for (String host : List.of("localhost:1", "10.0.0.1:2379", "[fd00::1]:2379", "KV.example.")) {
+      assertThat(call("kv/range", KEY, "Host: " + host)).isEqualTo("{}");
+    }
+    for (String path : List.of("/livez", "/health", "/version")) {
+      Response probe =
+          http.send("GET " + path + " HTTP/1.1\r\nHost: lb.example\r\n\r\n").response();
+      assertThat(probe.status()).as(path).isEqualTo(200);
+      assertThat(probe.headers()).doesNotContainKey("access-control-allow-origin");
+    }
+  }
+
+  @Test
+  void everyListenerKeepsWebPagesOut() throws Exception {
+    int httpPort = Ports.reserve();
+    int metricsPort = Ports.reserve();
+    start(
+        "--listen-client-http-urls=http://127.0.0.1:" + httpPort,
+        "--listen-metrics-urls=http://127.0.0.1:" + metricsPort);
+    for (int port : List.of(httpPort, metricsPort)) {
+      HttpConnection page = track(new Socket(InetAddress.getLoopbackAddress(), port));
+      assertThat(page.post("/v3/kv/put", PUT, "Origin: null").status()).isEqualTo(403);
+      String get = "GET /metrics HTTP/1.1\r\nHost: %s\r\n\r\n";
+      assertThat(page.send(get.formatted("page.example")).response().status()).isEqualTo(421);
+      assertThat(page.send(get.formatted("machine")).response().status()).isEqualTo(200);
+    }
+  }
+
+  @Test
+  void wildcardsAdmitEveryPageAsInEtcd() throws Exception {
+    start("--cors=*", "--host-whitelist=*");
+    Response put = http.post("/v3/kv/put", PUT, "Host: b.example", "Origin: https://b.example");
+    assertThat(put.status()).isEqualTo(200);
+    assertThat(put.headers()).containsEntry("access-control-allow-origin", "*");
+  }
+
+  @Test
   void theGatewayCanBeSwitchedOff() throws Exception {
     start("--enable-grpc-gateway=false");
     assertThat(http.post("/v3/kv/put", PUT).status()).isEqualTo(404);
-    assertThat(http.get("/version").headers()).containsEntry("access-control-allow-origin", "*");
+    assertThat(http.get("/version").status()).isEqualTo(200);
   }
 
   @Test

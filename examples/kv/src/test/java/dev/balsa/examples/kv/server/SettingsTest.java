@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.examples.kv.tls.TlsConfig;
+import dev.balsa.raft.wal.Wal;
+import dev.balsa.raft.wal.WalConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -191,8 +194,13 @@ class SettingsTest {
   }
 
   @Test
-  void httpsPeerUrlsWithAPlaintextListenerAreWarnedOf() {
-    ServerCommand command = command(Map.of(), "--initial-advertise-peer-urls=https://h:2380");
+  void httpsPeerUrlsWithAPlaintextListenerAreRefusedUnlessTheMemberHasData(@TempDir Path data)
+      throws IOException {
+    String[] flags = {"--initial-advertise-peer-urls=https://h:2380", "--data-dir=" + data};
+    assertRefused(Map.of(), "not encrypted", flags);
+
+    Wal.openOrFormat(WalConfig.of(data).withSegmentBytes(1 << 20), 1, 1, new Random(1)).close();
+    ServerCommand command = command(Map.of(), flags);
     assertThat(command.call().tls().peers()).isNull();
     assertThat(command.warnings(Map.of())).singleElement().asString().contains("not encrypted");
   }

@@ -98,7 +98,7 @@ public final class Door implements ServerInterceptor {
       }
       context = context.withValue(LeaderWatch.IS_WANTED, true);
     }
-    boolean lacksState = lacksStateFor(call);
+    boolean lacksState = lacksStateFor(call, context);
     // A repair may take long, so the client should go elsewhere. A new member's first election or
     // catching up is waited for.
     if (lacksState && requests.isRepairing()) {
@@ -114,8 +114,10 @@ public final class Door implements ServerInterceptor {
             : Contexts.interceptCall(context, served, headers, next));
   }
 
-  private boolean lacksStateFor(ServerCall<?, ?> call) {
-    return requests.isStateIncomplete()
+  /** A restart must not give a caller back what the member had already taken away. */
+  private boolean lacksStateFor(ServerCall<?, ?> call, Context context) {
+    return (requests.isStateIncomplete()
+            || callers.mayLoseRights(context, requests.unappliedAccountChanges()))
         && !WITHOUT_STATE.contains(call.getMethodDescriptor().getFullMethodName());
   }
 
@@ -174,7 +176,7 @@ public final class Door implements ServerInterceptor {
               : Math.min(maxMessageBytes, MAX_MESSAGE_BYTES);
       if (bytes > limit) {
         refuse(tooLarge(bytes, limit));
-      } else if (lacksStateFor(call)) {
+      } else if (lacksStateFor(call, context)) {
         refuse((requests.isRepairing() ? KvError.REPAIRING : KvError.TIMED_OUT).status());
       } else {
         super.onMessage(message);

@@ -4,17 +4,20 @@ package dev.balsa.examples.kv.server.request;
 import dev.balsa.examples.kv.auth.Accounts;
 import dev.balsa.examples.kv.auth.Caller;
 import dev.balsa.examples.kv.auth.JwtTokens;
+import dev.balsa.examples.kv.auth.Revocations;
 import dev.balsa.examples.kv.auth.Tokens;
 import dev.balsa.examples.kv.machine.Access;
 import dev.balsa.examples.kv.machine.KvError;
 import dev.balsa.examples.kv.machine.RequestException;
 import dev.balsa.examples.kv.proto.Account;
+import dev.balsa.examples.kv.proto.AccountChange;
 import io.grpc.Context;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -151,6 +154,21 @@ public final class Callers {
     }
     JwtTokens.Claims claims = jwt.verify(shown.token);
     return claims != null && claims.isAheadOf(accounts.get().revision());
+  }
+
+  /** Whether one of these changes may take a right away from the caller with this context. */
+  public boolean mayLoseRights(Context context, Collection<AccountChange> changes) {
+    if (changes.isEmpty()) {
+      return false;
+    }
+    try {
+      // A renewal accepts the most tokens.
+      Caller caller = ofRenewal(context);
+      return changes.stream().anyMatch(each -> Revocations.affects(each, caller, accounts.get()));
+    } catch (RequestException e) {
+      // The service refuses this caller anyway.
+      return false;
+    }
   }
 
   /** The common name in the client's certificate; null if there is none. */

@@ -2,11 +2,14 @@
 package dev.balsa.examples.kv.server.request;
 
 import dev.balsa.examples.kv.machine.Result;
+import dev.balsa.examples.kv.proto.AccountChange;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RepairStatus;
+import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -43,6 +46,11 @@ public interface Replica {
     return false;
   }
 
+  /** The changes of users and roles that it may have applied before its restart, and not since. */
+  default Collection<AccountChange> unappliedAccountChanges() {
+    return List.of();
+  }
+
   /** Whether it knows a leader, and can store what that one commits. */
   default boolean followsLeader() {
     return status().leader() != 0;
@@ -60,6 +68,6 @@ public interface Replica {
 
   /** This node, whose store may be served at once. */
   static Replica of(RaftNode<Result> node) {
-    return new GuardedReplica(node, false);
+    return new GuardedReplica(node, false, Replay.NONE, Duration.ZERO);
   }
 }

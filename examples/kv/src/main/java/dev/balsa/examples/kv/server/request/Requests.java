@@ -3,11 +3,13 @@ package dev.balsa.examples.kv.server.request;
 
 import dev.balsa.examples.kv.machine.KvError;
 import dev.balsa.examples.kv.machine.Result;
+import dev.balsa.examples.kv.proto.AccountChange;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.node.RefusedException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
@@ -84,6 +86,11 @@ public final class Requests {
   /** Whether the store must not be served; see {@link GuardedReplica}. */
   public boolean isStateIncomplete() {
     return replica.isStateIncomplete();
+  }
+
+  /** See {@link Replica#unappliedAccountChanges}. */
+  public Collection<AccountChange> unappliedAccountChanges() {
+    return replica.unappliedAccountChanges();
   }
 
   /** Whether a repair is unfinished. */

@@ -181,6 +181,7 @@ class HttpOverHttp2Test {
     expect(421, post("kv/put", KEY, ":authority", "b.example", "host", "localhost"));
     assertThat(client.await(client.http("OPTIONS", "/", "origin", "https://a.example")).headers)
         .containsEntry("access-control-allow-origin", "https://a.example");
+    expect(403, post("kv/put", KEY, "origin", "https://b.example"));
     String root = "{'name':'root','password':'p'}";
     expect(200, post("auth/user/add", root));
     expect(200, post("auth/user/grant", "{'user':'root','role':'root'}"));
@@ -200,7 +201,7 @@ class HttpOverHttp2Test {
 
   @Test
   void streamsAreRefusedAtTheMemoryLimitAndReleasedWithTheirConnection() throws Exception {
-    start();
+    start("--cors=*");
     int last;
     do {
       client.http("POST", "/v3/kv/put", "origin", "x".repeat(15_000));
