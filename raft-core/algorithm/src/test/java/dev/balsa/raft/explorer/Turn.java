@@ -77,6 +77,7 @@ final class Turn {
     this.files = new TreeMap<>(files);
     RaftConfig config =
         RaftConfig.builder(self)
+            .bootEpoch(1)
             // But in a timed world, whoever campaigns is decided by the explorer, not by time.
             .preVote(bounds.isTimed())
             .checkQuorum(bounds.isTimed())

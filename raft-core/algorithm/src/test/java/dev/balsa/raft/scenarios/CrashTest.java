@@ -129,7 +129,7 @@ class CrashTest {
   @Tag("W24")
   void aStateMachineAheadOfTheHintIsBelievedAndOneAheadOfTheLogIsRefused() {
     TestNode node = TestNode.member(1, 3).terms(1, 1, 1).hardState(1, 0, 1).start();
-    RaftConfig config = RaftConfig.builder(TestNode.memberId(1)).build();
+    RaftConfig config = RaftConfig.builder(TestNode.memberId(1)).bootEpoch(2).build();
     RawNode ahead = new RawNode(config, node.disk().recovered(), 2);
     assertThat(ahead.status().hardState().commit()).isEqualTo(2);
     assertThatThrownBy(() -> new RawNode(config, node.disk().recovered(), 4))
