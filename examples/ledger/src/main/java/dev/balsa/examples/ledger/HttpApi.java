@@ -15,11 +15,14 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /** The HTTP API, the same on every member. It runs on the server's threads, which may block. */
 @NullMarked
 record HttpApi(Ledger ledger, PrometheusMeterRegistry metrics) implements HttpHandler {
+  private static final Pattern LOOPBACK_HOST =
+      Pattern.compile("(?i)(localhost|127\\.0\\.0\\.1|\\[::1])(:[0-9]+)?");
   private static final String ROUTES =
       "GET /shards; PUT, GET or DELETE /shards/ID; POST /shards/ID/deposits; POST /shards/ID/transfers; GET /shards/ID/accounts/NAME; GET /shards/ID/placement; POST or DELETE /shards/ID/move; PUT /members/ID; GET /metrics";
 
@@ -51,7 +54,18 @@ record HttpApi(Ledger ledger, PrometheusMeterRegistry metrics) implements HttpHa
     }
   }
 
+  /** A page sends an Origin, or else its own name as the Host if that name points at loopback. */
+  private static boolean isFromWebPage(HttpExchange exchange) {
+    String host = exchange.getRequestHeaders().getFirst("Host");
+    return exchange.getRequestHeaders().containsKey("Origin")
+        || (host != null && !LOOPBACK_HOST.matcher(host).matches());
+  }
+
   private Object route(Request request) throws IOException {
+    if (isFromWebPage(request.exchange())) {
+      throw new HttpError(
+          403, "a web page may not call this port; call 127.0.0.1, without an Origin header");
+    }
     String path = request.exchange().getRequestURI().getRawPath();
     String method = request.exchange().getRequestMethod();
     String pattern =

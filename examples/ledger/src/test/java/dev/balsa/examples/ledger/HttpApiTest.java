@@ -5,6 +5,10 @@ import static dev.balsa.raft.waiting.Waits.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.service.SessionLimits;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -53,6 +57,22 @@ class HttpApiTest {
         shard + "/transfers",
         key,
         "{'from':'%s','to':'%s','amount':%s}".formatted(from, to, amount));
+  }
+
+  @Test
+  void aWebPageIsRefused() throws Exception {
+    String get = "GET /shards HTTP/1.1\r\nHost: ";
+    assertThat(statusOf(member.port(), get + "localhost")).endsWith("200");
+    assertThat(statusOf(member.port(), get + "page.invalid")).endsWith("403");
+    assertThat(statusOf(member.port(), get + "localhost\r\nOrigin: null")).endsWith("403");
+  }
+
+  /** The JDK's clients do not let a caller choose the Host. */
+  private static String statusOf(int port, String head) throws IOException {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      socket.getOutputStream().write((head + "\r\n\r\n").getBytes(StandardCharsets.US_ASCII));
+      return new String(socket.getInputStream().readNBytes(12), StandardCharsets.US_ASCII);
+    }
   }
 
   @Test

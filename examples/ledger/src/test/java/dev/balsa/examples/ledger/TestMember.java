@@ -52,6 +52,10 @@ final class TestMember implements AutoCloseable {
     server.start();
   }
 
+  int port() {
+    return server.getAddress().getPort();
+  }
+
   static NettyTransport transport(long id, Members members) {
     return NettyTransport.builder().bind(members.addresses().get(id)).build();
   }

@@ -15,12 +15,15 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /** The HTTP routes. Each request blocks one of the HTTP server's threads until it is answered. */
 @NullMarked
 record HttpApi(EventLoop loop, Transport transport) implements HttpHandler {
+  private static final Pattern LOOPBACK_HOST =
+      Pattern.compile("(?i)(localhost|127\\.0\\.0\\.1|\\[::1])(:[0-9]+)?");
   private static final String ROUTES =
       "GET /kv/KEY, PUT /kv/KEY[?expect=VALUE], GET /status or"
           + " POST /members?add=ID@HOST:PORT&promote=ID&remove=ID";
@@ -49,7 +52,18 @@ record HttpApi(EventLoop loop, Transport transport) implements HttpHandler {
     }
   }
 
+  /** A page sends an Origin, or else its own name as the Host if that name points at loopback. */
+  private static boolean isFromWebPage(HttpExchange exchange) {
+    String host = exchange.getRequestHeaders().getFirst("Host");
+    return exchange.getRequestHeaders().containsKey("Origin")
+        || (host != null && !LOOPBACK_HOST.matcher(host).matches());
+  }
+
   private CompletableFuture<Reply> route(HttpExchange exchange) throws IOException {
+    if (isFromWebPage(exchange)) {
+      throw new IllegalArgumentException(
+          "a web page may not call this port; call 127.0.0.1, without an Origin header");
+    }
     String route = exchange.getRequestMethod() + " " + exchange.getRequestURI().getPath();
     String query = exchange.getRequestURI().getQuery();
     // Decoding turns every malformed byte into U+FFFD, so different keys would become one.
