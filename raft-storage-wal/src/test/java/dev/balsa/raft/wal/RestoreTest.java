@@ -12,12 +12,14 @@ import dev.balsa.raft.backup.BackupPart;
 import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.backup.FileSink;
 import dev.balsa.raft.backup.GroupImage;
+import dev.balsa.raft.backup.RestoreResult;
 import dev.balsa.raft.contract.MemoryNetwork;
 import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftHostBuilder;
+import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.Transport;
 import dev.balsa.raft.wal.sim.CrashMode;
@@ -101,7 +103,7 @@ class RestoreTest {
         .self(1)
         .storage(Wal.in(config()))
         .machineDirectory(machines)
-        .bootstrap(FOUNDERS, "token");
+        .bootstrap(FOUNDERS, "restore-1");
   }
 
   private Map<String, Integer> contents() throws IOException {
@@ -131,13 +133,13 @@ class RestoreTest {
     assertRefused(host(), backup, Reason.TARGET_NOT_EMPTY);
 
     newDisks();
-    Wal.in(config()).format(FOUNDERS.clusterId("token"), 1);
+    Wal.in(config()).format(FOUNDERS.clusterId("restore-1"), 1);
     assertRefused(host(), backup, Reason.TARGET_NOT_EMPTY);
 
     newDisks();
     host().restore(backup);
     assertRefused(host(), backup(41, 3), Reason.TARGET_NOT_EMPTY);
-    assertRefused(host().bootstrap(FOUNDERS, "other"), backup, Reason.TARGET_NOT_EMPTY);
+    assertRefused(host().bootstrap(FOUNDERS, "restore-2"), backup, Reason.TARGET_NOT_EMPTY);
     assertRefused(host().self(2), backup, Reason.TARGET_NOT_EMPTY);
     Map<String, Integer> restored = contents();
     host().restore(backup);
@@ -145,16 +147,57 @@ class RestoreTest {
   }
 
   @Test
+  void aTokenThatCannotOrderTwoRestoresIsRefusedAndNothingChanges() throws IOException {
+    newDisks();
+    Backup backup = backup(40, 3);
+    Map<String, Integer> before = contents();
+    assertThatThrownBy(() -> host().bootstrap(FOUNDERS, "").restore(backup))
+        .isInstanceOf(InvalidOptionException.class)
+        .hasMessageContaining("use restore-1");
+    for (String token : List.of("locks", "restore-0", "restore-1000", "restore-2030-01-15")) {
+      assertThatThrownBy(() -> host().bootstrap(FOUNDERS, token).restore(backup))
+          .hasMessageContaining("the token is '%s'", token);
+    }
+    assertThat(contents()).isEqualTo(before);
+  }
+
+  @Test
+  void aHigherTokenGivesAHigherTermAlsoForABackupOfAnEarlyLevel() throws IOException {
+    Backup backup = backup(40, 3);
+    clusterId(backup, 1, "restore-1");
+    long first = firstTerm();
+    clusterId(backup, 1, "restore-2");
+    assertThat(firstTerm()).isGreaterThan(first);
+  }
+
+  @Test
+  void aRestoreThatPreview14BeganWithoutATokenIsFinishedAndKept() throws IOException {
+    Backup backup = backup(40, 3);
+    newDisks();
+    long hash = FOUNDERS.clusterId("\0restored from " + backup.info().id());
+    Wal.in(config()).format((0x0bac09L << 40) | (hash & ((1L << 40) - 1)), 1);
+    assertThat(host().bootstrap(FOUNDERS, "").restore(backup)).isEqualTo(RestoreResult.RESTORED);
+    assertThat(firstTerm()).isEqualTo(1 << 23);
+    assertThat(host().bootstrap(FOUNDERS, "").restore(backup)).isEqualTo(RestoreResult.UNCHANGED);
+  }
+
+  private long firstTerm() throws IOException {
+    try (var log = Wal.in(config()).open()) {
+      return log.recover(1).snapshot().id().term();
+    }
+  }
+
+  @Test
   void onlyFoundersWithTheSameBackupAndTokenShareAClusterId() throws IOException {
     Backup backup = backup(40, 3);
-    long first = clusterId(backup, 1, "token");
-    assertThat(clusterId(backup, 2, "token")).isEqualTo(first);
+    long first = clusterId(backup, 1, "restore-1");
+    assertThat(clusterId(backup, 2, "restore-1")).isEqualTo(first);
     assertThat(
             List.of(
                 first,
-                FOUNDERS.clusterId("token"),
-                clusterId(backup, 2, "other"),
-                clusterId(backup(41, 3), 2, "token")))
+                FOUNDERS.clusterId("restore-1"),
+                clusterId(backup, 2, "restore-2"),
+                clusterId(backup(41, 3), 2, "restore-1")))
         .doesNotHaveDuplicates();
   }
 

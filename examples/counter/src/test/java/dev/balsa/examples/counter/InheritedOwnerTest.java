@@ -236,7 +236,7 @@ class InheritedOwnerTest {
       add(other, 7);
     }
     try (var restored =
-        member("new", address).bootstrap(alone).restore(Backup.open(backup)).start()) {
+        member("new", address).bootstrap(alone, "restore-1").restore(Backup.open(backup)).start()) {
       add(restored, 1);
     }
     OfflineRecovery.of(root.resolve("new-log")).forceMembership(alone);

@@ -42,7 +42,7 @@ class NewClusterBackupTest {
         .storage(Wal.in(WalConfig.of(root.resolve(prefix + id)).withSegmentBytes(1 << 20)))
         .transport(NettyTransport.builder().bind(members.addresses().get(id)).build())
         .stateMachine(new Counter())
-        .bootstrap(members)
+        .bootstrap(members, "restore-1")
         .options(options -> options.requestTimeout(Duration.ofSeconds(60)));
   }
 

@@ -68,7 +68,7 @@ final class RestoreCommand extends BackupCommands.OnFile {
       names = "--token",
       paramLabel = "TEXT",
       description =
-          "The new cluster's token. End it in a higher number, up to 999, for each restore.")
+          "The new cluster's token, which it needs: restore-1, then restore-2, up to 999.")
   private String token = "";
 
   @Option(

@@ -130,7 +130,7 @@ class BackupCommandsTest {
           for (long id : members.addresses().keySet()) {
             run(
                 0,
-                "restore - --id %s --members %s --token again --wal-dir %s",
+                "restore - --id %s --members %s --token restore-1 --wal-dir %s",
                 id,
                 founders,
                 root.resolve("host" + id));
@@ -168,6 +168,7 @@ class BackupCommandsTest {
     fails(1, "truncated", restore, target);
     input = whole;
     fails(2, "not among the founders", restore.replace("--id 1", "--id 2"), target);
+    fails(2, "or to balsa-admin as --token", restore, target);
     fails(2, "pass --id, --members", "restore -");
     fails(2, "leave out the options", restore + " --shard 1", target);
     fails(1, "does not exist", "verify %s", backups.resolve("missing"));
@@ -346,9 +347,9 @@ class BackupCommandsTest {
     assertThat(run(0, "backup %s --without 7", file)).contains("without shards [7]");
     run(0, "verify %s", file);
     assertThat(errors).contains("leaves out shards [7]");
-    String restore = "restore %s --id 1 --members 1=127.0.0.1:1 --data-dir %s";
+    String restore = "restore %s --id 1 --members 1=127.0.0.1:1 --token restore-1 --data-dir %s";
     assertThat(run(0, restore, file, backups.resolve("new"))).startsWith("restored");
-    assertThat(errors).contains("LOST", "counts as restore number 0", "--min-term");
+    assertThat(errors).contains("LOST", "counts as restore number 1", "--min-term");
     assertThat(run(0, restore, file, backups.resolve("new"))).startsWith("changed nothing");
   }
 }

@@ -328,7 +328,7 @@ class RollingMigrationTest {
 
   private void restore(int id, String file) throws Exception {
     RaftNodeBuilder<Applied<Long>> builder =
-        builder(id).bootstrap(Members.of(id + "=" + address(id)), file);
+        builder(id).bootstrap(Members.of(id + "=" + address(id)), "restore-" + id);
     builder.restore(Backup.open(root.resolve(file)));
     nodes.put(id, builder.start());
   }

@@ -314,8 +314,10 @@ public abstract class MachineContract<
     Members founders = Members.of(Map.of(2L, first, 3L, second));
     M restored = machine();
     M joined = machine();
-    try (var a = member(2, first, restored).bootstrap(founders).restore(backup).start();
-        var b = member(3, second, machine()).bootstrap(founders).restore(backup).start()) {
+    try (var a =
+            member(2, first, restored).bootstrap(founders, "restore-1").restore(backup).start();
+        var b =
+            member(3, second, machine()).bootstrap(founders, "restore-1").restore(backup).start()) {
       long visits = awaitServed(() -> a.read(() -> restored.visits("alice")));
       assertThat(visits).isBetween(before, acknowledged.get());
       assertThat(awaitServed(() -> a.read(restored::online))).hasSize(51);
@@ -337,8 +339,10 @@ public abstract class MachineContract<
     }
     // The same calls at every start: the restore is not repeated over later writes.
     M restarted = machine();
-    try (var a = member(2, first, machine()).bootstrap(founders).restore(backup).start();
-        var b = member(3, second, restarted).bootstrap(founders).restore(backup).start()) {
+    try (var a =
+            member(2, first, machine()).bootstrap(founders, "restore-1").restore(backup).start();
+        var b =
+            member(3, second, restarted).bootstrap(founders, "restore-1").restore(backup).start()) {
       TypedClient<Visit, Long> client = TypedClient.of(Visit.CODEC, a);
       assertThat(awaitServed(() -> client.proposeOnce("new", ALICE)).isDuplicate()).isTrue();
       assertThat(awaitServed(() -> b.read(restarted::online))).hasSize(51);

@@ -158,10 +158,11 @@ class ShardedServerTest extends Servers {
     String empty = "--data-dir=" + directory.resolve("new");
     assertThatThrownBy(() -> startHost(members, restore, empty))
         .hasMessageContaining("or set balsa.convert-to-shards=true");
-    try (var host = startHost(members, restore, empty, CONVERT)) {
+    String token = "--cluster-token=restore-1";
+    try (var host = startHost(members, restore, empty, CONVERT, token)) {
       assertThat(totalOf(host)).isEqualTo(5);
     }
-    assertThat(totalOf(startHost(members, restore, empty, CONVERT))).isEqualTo(5);
+    assertThat(totalOf(startHost(members, restore, empty, CONVERT, token))).isEqualTo(5);
   }
 
   @Test

@@ -137,8 +137,9 @@ class PodsTest extends Applications {
     node(0).backup(BackupWriter.to(file));
     empty(0);
     String from = "balsa.restore-from=" + file;
+    String token = "balsa.cluster-token=restore-1";
     for (int pod = 0; pod < 3; pod++) {
-      run(pod, from);
+      run(pod, from, token);
     }
     for (int pod = 0; pod < 3; pod++) {
       awaitVote(pod);
@@ -148,7 +149,7 @@ class PodsTest extends Applications {
 
     for (String property : new String[] {from, "balsa.restore-from="}) {
       empty(0);
-      run(0, property);
+      run(0, property, token);
       awaitVote(0);
       assertThat(addOnce(0, "third", 1)).isEqualTo(8);
     }

@@ -58,7 +58,7 @@ class RestoreTest extends Applications {
           .self(1)
           .storage(Wal.in(WalConfig.of(target.resolve("wal")).withSegmentBytes(1 << 20)))
           .transport(NettyTransport.builder().bind(address).build())
-          .bootstrap(Members.of("1=" + address))
+          .bootstrap(Members.of("1=" + address), "restore-1")
           .restore(backup)
           .start()
           .close();
@@ -121,15 +121,17 @@ class RestoreTest extends Applications {
     assertRefused(OneGroup.class, "does not exist", target, from + ".missing");
     assertRefused(WithShards.class, "needs a catalog with its shards", target, from);
     assertRefused(OneGroup.class, "not of service", target, from, "balsa.restore.service=abc");
+    assertRefused(OneGroup.class, "balsa.cluster-token: a restore needs", target, from);
     assertThat(directory.resolve("new")).isEmptyDirectory();
 
     String members = "balsa.members=1=" + FreePorts.address();
-    try (var restored = start(OneGroup.class, target, members, from)) {
+    String token = "balsa.cluster-token=restore-1";
+    try (var restored = start(OneGroup.class, target, members, from, token)) {
       assertThat(add(restored, "first", 5)).isEqualTo(5);
       assertThat(add(restored, "second", 2)).isEqualTo(7);
     }
     assertRefused(OneGroup.class, "holds the data", target, members, from, "balsa.cluster-token=b");
     Files.delete(file);
-    assertThat(add(start(OneGroup.class, target, members, from), "third", 1)).isEqualTo(8);
+    assertThat(add(start(OneGroup.class, target, members, from, token), "third", 1)).isEqualTo(8);
   }
 }

@@ -7,6 +7,7 @@ import dev.balsa.raft.backup.BackupPart;
 import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.node.HaltedEntry;
+import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftHostBuilder;
@@ -64,7 +65,9 @@ public class Level3Host extends ShardHost {
     String backup = arguments[1];
     RaftHostBuilder builder = configure(RaftHost.builder().preset(), arguments);
     if (!backup.isEmpty()) {
-      Shards.restore(builder, Backup.open(Path.of(backup)));
+      int serve = Arrays.asList(arguments).indexOf("serve");
+      Members members = Members.of(Arrays.copyOfRange(arguments, serve + 3, arguments.length));
+      Shards.restore(builder.bootstrap(members, "restore-1"), Backup.open(Path.of(backup)));
     }
     return builder;
   }

@@ -126,7 +126,12 @@ public final class SmallDisks {
     backUp();
     cluster.stop(1);
     cluster.erase(1);
-    expectError(() -> cluster.start(1, "--restore-from=" + cluster.home.resolve("backup.tar")));
+    expectError(
+        () ->
+            cluster.start(
+                1,
+                "--restore-from=" + cluster.home.resolve("backup.tar"),
+                "--cluster-token=restore-1"));
   }
 
   private void catchUp(int... small) throws Exception {

@@ -44,25 +44,19 @@ public record BackupInfo(String id, List<BackupPart> parts) {
   }
 
   /**
-   * The number of a restore with this token: its last digits if they are one to three, or else 0. A
-   * higher number gives higher fencing tokens. Empty for a backup below feature level 4, which must
-   * be restored as earlier releases do.
+   * The number of a restore with this token, which is its last digits if they are 1 to 999. A
+   * higher number gives higher fencing tokens. Empty if the token has none.
    */
   public OptionalInt restoreNumber(String token) {
-    if (!source().isPermanent()) {
-      return OptionalInt.empty();
-    }
-    Matcher number = TOKEN_NUMBER.matcher(token);
-    return OptionalInt.of(number.find() ? Integer.parseInt(number.group()) : 0);
+    Matcher digits = TOKEN_NUMBER.matcher(token);
+    int number = digits.find() ? Integer.parseInt(digits.group()) : 0;
+    return number == 0 ? OptionalInt.empty() : OptionalInt.of(number);
   }
 
   /** For the operator: which earlier fencing tokens a restore with this token may fall below. */
   public String describeFencing(String token) {
-    OptionalInt number = restoreNumber(token);
-    return number.isEmpty()
-        ? "the backup is below feature level 4, so fencing tokens may be lower than after any restore or recovery since"
-        : "token '%s' counts as restore number %s, so fencing tokens may be lower than after a restore with that number or more, or of a newer backup"
-            .formatted(token, number.getAsInt());
+    return "token '%s' counts as restore number %s, so fencing tokens may be lower than after a restore with that number or more, or of a newer backup"
+        .formatted(token, restoreNumber(token).orElse(0));
   }
 
   /** The source of its first part, which names the service. */

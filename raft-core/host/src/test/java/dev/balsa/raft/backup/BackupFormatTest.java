@@ -288,10 +288,7 @@ class BackupFormatTest {
   @CsvSource({"restore-7, 7", "restore-2026-12-29, 29", "monday, 0", "restore-1000, 0", "'', 0"})
   void operatorIsToldWhichNumberATokenHas(String token, int number) throws IOException {
     BackupInfo old = Backup.verify(new ByteArrayInputStream(small()), progress -> {});
-    assertThat(old.describeFencing(token)).contains("below feature level 4");
-    BackupPart part = old.parts().get(0).withSource(new BackupPart.Source(1, 1, true));
-    assertThat(new BackupInfo(old.id(), List.of(part)).describeFencing(token))
-        .contains("restore number " + number + ",");
+    assertThat(old.describeFencing(token)).contains("restore number " + number + ",");
   }
 
   @Test

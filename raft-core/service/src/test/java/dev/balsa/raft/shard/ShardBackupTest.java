@@ -46,7 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ShardBackupTest {
   @TempDir Path root;
   private Hosts hosts = new Hosts();
-  private String token = "new";
+  private String token = "restore-1";
   private RestoreOptions options = RestoreOptions.DEFAULTS;
 
   private record Directory(Hosts hosts, long id, long incarnation) implements LogDirectory {
@@ -221,7 +221,7 @@ class ShardBackupTest {
             .storage(directory)
             .transport(hosts.network.transport("new3"))
             .options(options -> options.repair(true))
-            .bootstrap(hosts.founders, "new"),
+            .bootstrap(hosts.founders, "restore-1"),
         backup);
     directory.open();
     hosts.start(3);

@@ -64,7 +64,7 @@ final class BackupUnderLoad {
                     .bind(Objects.requireNonNull(alone.addresses().get(1L)))
                     .build())
             .stateMachine(restoredValues)
-            .bootstrap(alone);
+            .bootstrap(alone, "restore-1");
   }
 
   /** Runs one step while clients overwrite keys below {@code keys}, and returns its nanoseconds. */

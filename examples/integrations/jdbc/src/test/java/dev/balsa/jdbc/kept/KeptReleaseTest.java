@@ -183,7 +183,7 @@ class KeptReleaseTest extends Shops {
           .self(id)
           .storage(Wal.in(cluster.log(id)))
           .machineDirectory(cluster.databases(id))
-          .bootstrap(Members.of("1=m1", "2=m2", "3=m3"), "restored")
+          .bootstrap(Members.of("1=m1", "2=m2", "3=m3"), "restore-1")
           .restore(backup);
     }
   }

@@ -10,6 +10,7 @@ import dev.balsa.raft.backup.RestoreResult;
 import dev.balsa.raft.node.RaftHostBuilder;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.spi.DataFiles;
+import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.spi.LogDirectory;
 import dev.balsa.server.settings.SettingException;
 import java.io.IOException;
@@ -58,6 +59,8 @@ record StartupRestore(
           StandardOpenOption.SYNC);
     } catch (SettingException e) {
       throw e;
+    } catch (InvalidOptionException e) {
+      throw new SettingException(e.option().equals("token") ? "balsa.cluster-token" : PROPERTY, e);
     } catch (IOException | IllegalArgumentException e) {
       throw new SettingException(PROPERTY, e);
     }

@@ -504,7 +504,8 @@ class BackupAgentTest {
     old.server.close();
     List<Long> sums = new ArrayList<>();
     for (String source : List.of("", good.get(1).toString())) {
-      Member next = sole(founder, "--restore-from=" + source);
+      String token = source.isEmpty() ? "" : "restore-1";
+      Member next = sole(founder, "--restore-from=" + source, "--cluster-token=" + token);
       sums.add(awaitServed(() -> next.server.group().read(Sum::total)));
       for (int i = 0; i < 3; i++) {
         next.backUp();

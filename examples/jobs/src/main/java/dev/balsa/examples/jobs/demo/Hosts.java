@@ -85,7 +85,7 @@ final class Hosts {
     launch(
         id,
         "--balsa.members=1=" + peer(1) + ",2=" + peer(2),
-        "--balsa.cluster-token=restored",
+        "--balsa.cluster-token=restore-1",
         "--balsa.restore-from=" + backup);
   }
 

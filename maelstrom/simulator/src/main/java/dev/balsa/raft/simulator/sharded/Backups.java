@@ -275,7 +275,7 @@ final class Backups {
             .self(log.member())
             .storage(Wal.in(config, random))
             .machineDirectory(databases.path)
-            .bootstrap(world.founders, Volume.CLUSTER);
+            .bootstrap(world.founders, "restore-1");
     boolean isRestored = false;
     try {
       Shards.restore(host, Objects.requireNonNull(backup));

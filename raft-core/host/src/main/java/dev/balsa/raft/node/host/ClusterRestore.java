@@ -23,6 +23,7 @@ import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.DirectoryState;
 import dev.balsa.raft.spi.GroupChange;
 import dev.balsa.raft.spi.Introduction;
+import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.spi.LogDirectory;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.StateMachine;
@@ -39,6 +40,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -67,6 +69,8 @@ public record ClusterRestore(
 
   static final String INTERRUPTED =
       "the restore of a backup into this data directory was interrupted; repeat it";
+
+  private static final Pattern DATE = Pattern.compile("\\d{4}([-._/]\\d{1,2}){1,2}$");
 
   private static final int MAX_CHANGES = 1_024;
 
@@ -105,16 +109,9 @@ public record ClusterRestore(
               .formatted(self, founders.addresses().keySet()));
     }
     requireService();
-    long gap = gapOf(token);
-    // All that the first snapshots depend on. A backup that an earlier release can restore gets the
-    // same id there.
-    String choices =
-        gap == 0 && options.floorIndex() == 0
-            ? ""
-            : "\0" + gap + " " + options.floorIndex() + " " + options.isNewService();
-    long hash = founders.clusterId(token + "\0restored from " + backup.info().id() + choices);
-    long clusterId = (ID_TAG << ID_HASH_BITS) | (hash & ((1L << ID_HASH_BITS) - 1));
     boolean isFormatted = directory.isFormatted();
+    long gap = continuesWithoutGap(founders, token, isFormatted) ? 0 : gapOf(token);
+    long clusterId = clusterIdOf(founders, token, gap);
     if (isFormatted && isRestored(clusterId)) {
       LOG.info(
           "member {}: {} was restored here earlier, so nothing is changed and later writes remain",
@@ -136,11 +133,12 @@ public record ClusterRestore(
     }
     // With the backup's state, an emptied host could not be repaired in a group that has since left
     // it, or of which it is the only voter.
-    boolean isLost =
-        mayRepair
-            && findCluster(founders, self, transport, answer -> answer.clusterId() == clusterId)
-                .isPresent();
+    boolean isLost = hasRunWithAnotherDirectory(founders, clusterId);
     if (!isFormatted) {
+      // A cluster that has run, or a restore that has begun, must keep the token that it has.
+      if (!isLost) {
+        requireOwnToken(token);
+      }
       directory.format(clusterId, self);
     }
     try (LogEngine log = directory.open()) {
@@ -179,6 +177,37 @@ public record ClusterRestore(
     return RestoreResult.RESTORED;
   }
 
+  /** A hash of all that the first snapshots depend on. */
+  private long clusterIdOf(Members founders, String token, long gap) {
+    String choices =
+        gap == 0 && options.floorIndex() == 0
+            ? ""
+            : "\0" + gap + " " + options.floorIndex() + " " + options.isNewService();
+    long hash = founders.clusterId(token + "\0restored from " + backup.info().id() + choices);
+    return (ID_TAG << ID_HASH_BITS) | (hash & ((1L << ID_HASH_BITS) - 1));
+  }
+
+  /**
+   * Whether this founder belongs to a restore that skipped no indexes, as preview 14 made it of a
+   * backup below feature level 4. The gap is part of the cluster id, so it must stay.
+   */
+  private boolean continuesWithoutGap(Members founders, String token, boolean isFormatted)
+      throws IOException {
+    if (backup.info().source().isPermanent()) {
+      return false;
+    }
+    long clusterId = clusterIdOf(founders, token, 0);
+    return isFormatted
+        ? directory.peek().clusterId() == clusterId
+        : hasRunWithAnotherDirectory(founders, clusterId);
+  }
+
+  private boolean hasRunWithAnotherDirectory(Members founders, long clusterId) {
+    return mayRepair
+        && findCluster(founders, self, transport, answer -> answer.clusterId() == clusterId)
+            .isPresent();
+  }
+
   private void requireService() throws BackupException {
     BackupPart.Source source = backup.info().source();
     if (source.service() == 0) {
@@ -192,12 +221,28 @@ public record ClusterRestore(
   }
 
   /**
+   * Nothing but the token distinguishes two restores of one backup. Without a number in it, both
+   * would continue at the same term and index, and so issue the same fencing tokens.
+   */
+  private void requireOwnToken(String token) {
+    // The day of a date would count as the number, and falls again in the next month.
+    boolean lacksNumber =
+        backup.info().restoreNumber(token).isEmpty() || DATE.matcher(token).find();
+    if (token.isBlank() || (lacksNumber && options.floorIndex() == 0)) {
+      throw new InvalidOptionException(
+          "token",
+          "a restore needs a cluster token that ends in a number from 1 to 999 and not in a date, or fencing tokens could repeat, but the token is '%s'; use restore-1 for this service's first restore, restore-2 for the next, and so on. Pass it to bootstrap(members, token), as balsa.cluster-token, or to balsa-admin as --token"
+              .formatted(token));
+    }
+  }
+
+  /**
    * How many indexes to skip, so that fencing tokens exceed those of recoveries since the backup,
    * and those of restores whose token ends in a lower number. Founders share nothing else that
    * rises.
    */
   private long gapOf(String token) {
-    return (backup.info().restoreNumber(token).orElse(-1) + 1) * RESTORE_STRIDE;
+    return (backup.info().restoreNumber(token).orElse(0) + 1) * RESTORE_STRIDE;
   }
 
   /**
