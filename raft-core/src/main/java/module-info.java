@@ -54,5 +54,6 @@ module dev.balsa.raft {
       dev.balsa.raft.simulator;
   exports dev.balsa.raft.tls.pem to
       dev.balsa.raft.netty,
-      dev.balsa.remote;
+      dev.balsa.remote,
+      dev.balsa.server;
 }

@@ -10,6 +10,7 @@ import static dev.balsa.remote.RawHttp.post;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.HaltedEntry;
 import dev.balsa.raft.spi.CallTracer;
 import dev.balsa.raft.wal.WalConfig;
@@ -278,9 +279,40 @@ class HttpOutcomesTest extends RemoteFixture {
   }
 
   @Test
+  void plaintextServesOnlyAddressesAndConfiguredNames() throws Exception {
+    start(server -> server.plaintext().hostNames("Service.example"));
+    for (String name :
+        List.of("page.example", "service.example.page.example", "10.0.0.1.example")) {
+      connect()
+          .call(head("GET /queries", "Host: " + name))
+          .assertProblem(403, "PERMISSION_DENIED", "balsa.remote.host-names");
+    }
+    for (String name :
+        List.of("service.example", "SERVICE.example.:80", "10.0.0.1:7500", "[fd00::1]:7500")) {
+      connect().call(head("GET /queries", "Host: " + name)).ok();
+    }
+    assertThatThrownBy(() -> host.builder().hostNames("*.example"))
+        .hasMessageContaining("wildcard");
+  }
+
+  @Test
+  void plaintextServesTheNameThatAMemberHasPublished() throws Exception {
+    start(RemoteServer.Builder::plaintext);
+    String request = head("GET /queries", "Host: locks-0.invalid:7500");
+    connect().call(request).assertProblem(403, "PERMISSION_DENIED", "locks-0.invalid");
+    var members = host.node.status().membership();
+    host.node
+        .changeMembership(
+            MembershipChange.none().updateClientAddress(members, 1, "locks-0.invalid:7200"))
+        .get();
+    await(() -> host.node.status().membership().clientAddress(1).orElseThrow().contains("locks-0"));
+    connect().call(request).ok();
+  }
+
+  @Test
   void beyondLoopbackItNeedsTlsOrPlaintextAndAlwaysAProtocol() throws Exception {
     start(RemoteServer.Builder::plaintext);
-    connect().call(head("GET /queries", "Host: service.example")).ok();
+    connect().call(TOTAL).ok();
     assertThatThrownBy(host.builder().httpBind("0.0.0.0:0")::start)
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("0.0.0.0:0 is not a loopback address");

@@ -3,9 +3,11 @@ package dev.balsa.server;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import dev.balsa.remote.common.HostNames;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -37,16 +39,19 @@ final class ManagementPort implements AutoCloseable {
           TimeUnit.MINUTES,
           new SynchronousQueue<>(),
           task -> new Thread(task, "balsa-management"));
+  private final HostNames names;
   private final BooleanSupplier isLive;
   private final BooleanSupplier isReady;
   private final Supplier<String> metrics;
 
   ManagementPort(
       InetSocketAddress address,
+      HostNames names,
       BooleanSupplier isLive,
       BooleanSupplier isReady,
       Supplier<String> metrics)
       throws IOException {
+    this.names = names;
     this.isLive = isLive;
     this.isReady = isReady;
     this.metrics = metrics;
@@ -83,9 +88,19 @@ final class ManagementPort implements AutoCloseable {
       switch (exchange.getRequestURI().getPath()) {
         case "/livez" -> probe(exchange, isLive.getAsBoolean());
         case "/readyz" -> probe(exchange, isReady.getAsBoolean());
-        case "/metrics" -> reply(exchange, 200, metrics.get());
+        case "/metrics" -> serveMetrics(exchange);
         default -> reply(exchange, 404, "the paths are /livez, /readyz and /metrics\n");
       }
+    }
+  }
+
+  /** A web page could read them by DNS rebinding. The probes reveal nothing, and take any Host. */
+  private void serveMetrics(HttpExchange exchange) throws IOException {
+    String host = Objects.toString(exchange.getRequestHeaders().getFirst("Host"), "");
+    if (names.allows(host)) {
+      reply(exchange, 200, metrics.get());
+    } else {
+      reply(exchange, 403, HostNames.refusalOf(host) + "\n");
     }
   }
 

@@ -27,8 +27,6 @@ import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.NullMarked;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A port's TLS from PEM files, which {@link Certificates} reads again when they change.
@@ -37,8 +35,6 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 final class PemTls implements PortTls {
-  private static final Logger LOG = LoggerFactory.getLogger(PemTls.class);
-
   private final Certificates certificates;
 
   private PemTls(Certificates certificates) {
@@ -83,20 +79,6 @@ final class PemTls implements PortTls {
         setting.property(),
         file.toAbsolutePath() + " is not a readable file; check the path and its permissions");
     return file;
-  }
-
-  /** The start refuses a CA that both ports trust. This reports one that a renewed file brings. */
-  static void warnOfSharedAuthority(PortSecurity peer, PortSecurity remote) {
-    PortTls members = peer.tls();
-    PortTls clients = remote.tls();
-    if (members != null
-        && clients != null
-        && PortTls.shareAuthority(members.trust(), clients.trust())) {
-      LOG.error(
-          "{} and {} now share a CA, so a client could act as a member, and the next start will be refused; use two CAs",
-          peer.property(),
-          remote.property());
-    }
   }
 
   @Override

@@ -26,9 +26,11 @@ import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.remote.RemoteClient;
 import dev.balsa.server.settings.SettingException;
+import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -104,6 +106,7 @@ class BalsaServerTest extends Servers {
         "--data-dir=|balsa.data-dir: is not set",
         "--data-dir=~/data|write the plain path",
         "--members=|set either",
+        "--remote.host-names=http://locks|balsa.remote.host-names:",
         "--memebrs=x|did you mean balsa.members?",
         "--node.tick=5|is not a duration",
         "--node.loops=0|balsa.node.loops:",
@@ -226,6 +229,32 @@ class BalsaServerTest extends Servers {
             "--restore-from=" + backup,
             "--cluster-token=restore-1");
     assertThat(total(restored)).isEqualTo(3);
+  }
+
+  @Test
+  void theHttpPortsServeOnlyTheirOwnNames() throws Exception {
+    String http = FreePorts.address();
+    var server =
+        startReady(
+            "--remote.plaintext=true",
+            "--remote.http-bind=" + http,
+            "--remote.host-names=locks.invalid");
+    String management = server.managementAddress();
+    assertThat(statusOf(management, "/metrics", "page.invalid")).contains("403");
+    assertThat(statusOf(management, "/metrics", "locks.invalid:7400")).contains("200");
+    assertThat(statusOf(management, "/readyz", "page.invalid")).contains("200");
+    assertThat(statusOf(http, "/queries", "page.invalid")).contains("403");
+    assertThat(statusOf(http, "/queries", "locks.invalid")).doesNotContain("403");
+  }
+
+  /** The JDK's clients do not let a caller choose the Host. */
+  private static String statusOf(String address, String path, String host) throws IOException {
+    int port = Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      String request = "GET %s HTTP/1.1\r\nHost: %s\r\n\r\n".formatted(path, host);
+      socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+      return new String(socket.getInputStream().readNBytes(12), StandardCharsets.US_ASCII);
+    }
   }
 
   @Test

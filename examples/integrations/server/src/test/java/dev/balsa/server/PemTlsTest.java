@@ -2,6 +2,7 @@
 package dev.balsa.server;
 
 import static dev.balsa.raft.waiting.Waits.DEADLINE;
+import static dev.balsa.raft.waiting.Waits.await;
 import static dev.balsa.raft.waiting.Waits.awaitSuccess;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -15,6 +16,7 @@ import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -114,8 +116,34 @@ class PemTlsTest extends Servers {
   }
 
   @Test
-  void aRevokedClientIsRefused() throws Exception {
-    X509Bundle revoked = issue(clientsCa);
+  void aCaThatTheMembersCaHasIssuedIsRefusedForClients() throws Exception {
+    X509Bundle intermediate =
+        new CertificateBuilder()
+            .subject("CN=clients")
+            .setIsCertificateAuthority(true)
+            .buildIssuedBy(membersCa);
+    String[] arguments = bothPorts(intermediate).toArray(String[]::new);
+    assertThatThrownBy(() -> start(arguments)).hasMessageContaining("use two CAs");
+  }
+
+  @Test
+  void aClientIsDeniedOnItsOpenConnectionOnceItIsRevoked() throws Exception {
+    X509Bundle own = issue(clientsCa);
+    List<String> arguments = bothPorts(clientsCa);
+    arguments.add("--remote.crl-file=" + revoke(issue(clientsCa)));
+    try (var client =
+        RemoteClient.builder(startReady(arguments.toArray(String[]::new)).remoteAddress())
+            .tls(own.toKeyManagerFactory(), membersCa.toTrustManagerFactory())
+            .build(Total.PROTOCOL)) {
+      assertThat(client.query(0L).get()).isZero();
+      revoke(own);
+      await(() -> client.query(0L).handle((total, failure) -> failure != null).join());
+      assertThatThrownBy(client.query(0L)::get).hasMessageContaining("has been revoked");
+    }
+  }
+
+  /** Returns the list's file, which then names only this certificate. */
+  private Path revoke(X509Bundle revoked) throws Exception {
     Date now = Date.from(Instant.now());
     var list =
         new JcaX509v2CRLBuilder(clientsCa.getCertificate(), now)
@@ -123,8 +151,14 @@ class PemTlsTest extends Servers {
             .build(
                 new JcaContentSignerBuilder("SHA256withECDSA")
                     .build(clientsCa.getKeyPair().getPrivate()));
+    return Files.write(directory.resolve("crl"), list.getEncoded());
+  }
+
+  @Test
+  void aRevokedClientIsRefused() throws Exception {
+    X509Bundle revoked = issue(clientsCa);
     List<String> arguments = bothPorts(clientsCa);
-    arguments.add("--remote.crl-file=" + Files.write(directory.resolve("crl"), list.getEncoded()));
+    arguments.add("--remote.crl-file=" + revoke(revoked));
     String remote = startReady(arguments.toArray(String[]::new)).remoteAddress();
     assertThat(query(remote, issue(clientsCa), membersCa, DEADLINE)).isZero();
     assertThatThrownBy(() -> query(remote, revoked, membersCa, Duration.ofSeconds(1)))

@@ -174,6 +174,8 @@ record BalsaProperties(
    * @param bind Listen address, as host:port. Without one, the port is not opened.
    * @param httpBind Listen address for commands and queries in plain HTTP, as host:port.
    * @param advertise Address at which clients reach this host. By default the listen address.
+   * @param hostNames Further DNS names by which clients call the HTTP port without TLS, such as
+   *     that of a proxy.
    * @param sslBundle SSL bundle with this server's key and the CAs of the clients, for mutual TLS.
    * @param clientSslBundle SSL bundle of the RemoteClient bean, with a client's key and the CAs of
    *     the servers. By default this server's bundle.
@@ -190,13 +192,15 @@ record BalsaProperties(
    *     maximum heap.
    * @param sessionSharePercent Part of a group's session table that one caller may take; 100, or 50
    *     in strict mode or with bound sessions.
-   * @param bindSessions Whether only the certificate subject that opened a session may use it.
+   * @param bindSessions Whether only the certificate subject that opened a session may use it. By
+   *     default that holds with TLS, from feature level 9 on.
    * @param defaultShard Shard for commands and queries that name none. By default they are refused.
    */
   record Remote(
       @Nullable String bind,
       @Nullable String httpBind,
       @Nullable String advertise,
+      @DefaultValue List<String> hostNames,
       @Nullable String sslBundle,
       @Nullable String clientSslBundle,
       @DefaultValue("false") boolean plaintext,
@@ -210,7 +214,7 @@ record BalsaProperties(
       @DefaultValue("64MB") DataSize maxWatchBytes,
       @Nullable DataSize memoryBytes,
       @Nullable Integer sessionSharePercent,
-      @DefaultValue("false") boolean bindSessions,
+      @Nullable Boolean bindSessions,
       @Nullable Long defaultShard) {
     Remote {
       bind = Syntax.unquoted(bind);
@@ -218,6 +222,7 @@ record BalsaProperties(
       advertise = Syntax.unquoted(advertise);
       sslBundle = Syntax.unquoted(sslBundle);
       clientSslBundle = Syntax.unquoted(clientSslBundle);
+      hostNames = stripped(hostNames);
       admins = stripped(admins);
     }
   }

@@ -105,7 +105,10 @@ final class BundleTls implements PortTls {
   private synchronized void update(SslBundle updated) {
     try {
       Current next = read(name, updated);
-      if (otherPort != null && PortTls.shareAuthority(next.trust, otherPort.trust())) {
+      if (otherPort != null
+          && (peers != null
+              ? PortTls.shareAuthority(next.trust, otherPort.trust())
+              : PortTls.shareAuthority(otherPort.trust(), next.trust))) {
         throw new IllegalArgumentException(
             "it trusts a CA of SSL bundle '"
                 + otherPort.name

@@ -202,7 +202,10 @@ public enum GatedFeature {
   ANY_STRING_IN_STATE(8),
 
   /** A SQL group that has rows can turn on strict mode, and keeps its conversions of values. */
-  STRICT_MODE_KEEPS_VALUES(9);
+  STRICT_MODE_KEEPS_VALUES(9),
+
+  /** A remote port with TLS binds each new session to its client's certificate by default. */
+  BOUND_SESSIONS(9);
 
   private final int level;
 

@@ -11,6 +11,7 @@ import dev.balsa.raft.load.Overload;
 import dev.balsa.raft.load.SessionWindow;
 import dev.balsa.raft.load.Source;
 import dev.balsa.raft.model.Refusal;
+import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftNode;
@@ -489,7 +490,7 @@ public final class TypedClient<C, R> {
       return node -> origin.propose(node, CheckedEntry.repeatable(entry));
     }
     return node -> {
-      if (Operation.mayUse(node.status(), CALLER_OWNERSHIP)) {
+      if (mayNameCaller(node)) {
         return origin.propose(
             node,
             CheckedEntry.repeatable(Operation.CODEC.encode(Operation.owned(caller, operation))));
@@ -505,6 +506,14 @@ public final class TypedClient<C, R> {
                   node.status().leader(),
                   "bound sessions need feature level 3 and a committed configuration; raise the level, or retry")));
     };
+  }
+
+  /** A level that the machine has applied is committed, also during a change of members. */
+  private static boolean mayNameCaller(RaftNode<?> node) {
+    Status status = node.status();
+    return Operation.mayUse(status, CALLER_OWNERSHIP)
+        || CALLER_OWNERSHIP.isOn(
+            Math.min(status.membership().featureLevel(), GroupSettings.of(node).featureLevel()));
   }
 
   private CompletableFuture<Applied<R>> submit(

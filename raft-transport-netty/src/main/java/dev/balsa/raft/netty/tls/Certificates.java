@@ -116,8 +116,9 @@ public final class Certificates {
   /**
    * Reads the files, as {@link #of(Path, Path, Path)} does, and certificate revocation lists. A
    * handshake fails if the other side presents a certificate that is on one of them. The file is
-   * trusted as the others are: signatures and dates of the lists are not checked. Established
-   * connections are not affected when it changes. While it is unreadable, all handshakes fail.
+   * trusted as the others are: signatures and dates of the lists are not checked. A remote port
+   * also denies the requests of established connections. While it is unreadable, all handshakes
+   * fail.
    *
    * @param revocations one or more lists, PEM or DER; null for none
    * @throws IOException if a file cannot be read, or the key is another certificate's

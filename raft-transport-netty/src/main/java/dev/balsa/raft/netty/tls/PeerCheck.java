@@ -136,4 +136,9 @@ final class PeerCheck extends X509ExtendedTrustManager implements Authorities.Re
   public void refuseAuthorities(Predicate<List<X509Certificate>> isShared) {
     trusted.refuse(isShared);
   }
+
+  @Override
+  public boolean isRevoked(List<X509Certificate> chain) {
+    return revocations != null && revocations.namesAnyOf(chain);
+  }
 }

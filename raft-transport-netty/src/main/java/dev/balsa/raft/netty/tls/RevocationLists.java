@@ -52,6 +52,15 @@ final class RevocationLists {
     }
   }
 
+  /** False while the file is unusable, so that rewriting it refuses no established connection. */
+  boolean namesAnyOf(List<X509Certificate> chain) {
+    try {
+      return current().stream().anyMatch(list -> chain.stream().anyMatch(list::isRevoked));
+    } catch (CertificateException loggedWhenItChanged) {
+      return false;
+    }
+  }
+
   boolean isUsable() {
     try {
       return !current().isEmpty();

@@ -57,7 +57,7 @@ final class DayCluster implements AutoCloseable {
 
   void start() throws IOException, InterruptedException {
     Runtime.getRuntime().addShutdownHook(killAtExit);
-    LoopbackCertificate.create(directory);
+    LoopbackCertificate.createForBothPorts(directory);
     for (int id : IDS) {
       spawn(id);
       openProxy(id);
@@ -71,7 +71,7 @@ final class DayCluster implements AutoCloseable {
   }
 
   private RemoteClient.Builder clientOf(List<MemberPorts> seeds) throws IOException {
-    Certificates tls = LoopbackCertificate.load(directory);
+    Certificates tls = LoopbackCertificate.ofRemotePort(directory);
     String[] addresses = seeds.stream().map(each -> address(each.client())).toArray(String[]::new);
     return RemoteClient.builder(addresses).tls(tls.keyManager(), tls.trustManager());
   }

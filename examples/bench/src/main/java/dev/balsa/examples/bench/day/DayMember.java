@@ -32,7 +32,8 @@ final class DayMember implements Questions.Handler {
 
   private DayMember(String[] arguments) throws IOException {
     int id = Integer.parseInt(arguments[0]);
-    Certificates tls = LoopbackCertificate.load(Path.of(arguments[2]));
+    Certificates peers = LoopbackCertificate.ofPeerPort(Path.of(arguments[2]));
+    Certificates tls = LoopbackCertificate.ofRemotePort(Path.of(arguments[2]));
     Members members = Members.none();
     for (int member : DayCluster.IDS) {
       members =
@@ -54,7 +55,7 @@ final class DayMember implements Questions.Handler {
             .options(options -> options.tick(Duration.parse(arguments[arguments.length - 1])))
             .self(id)
             .storage(Wal.in(Path.of(arguments[1])))
-            .transport(NettyTransport.builder().bind(arguments[3]).tls(tls).build())
+            .transport(NettyTransport.builder().bind(arguments[3]).tls(peers).build())
             .stateMachine(counters)
             .listener(listener)
             .bootstrap(members)

@@ -51,6 +51,21 @@ public final class LoopbackCertificate {
     return Certificates.of(certificate, directory.resolve("tls.key"), certificate);
   }
 
+  /** Writes the certificates of both ports, which must differ, into two new subdirectories. */
+  public static void createForBothPorts(Path directory) throws IOException, InterruptedException {
+    create(Files.createDirectories(directory.resolve("peer-tls")));
+    create(Files.createDirectories(directory.resolve("remote-tls")));
+  }
+
+  public static Certificates ofPeerPort(Path directory) throws IOException {
+    return load(directory.resolve("peer-tls"));
+  }
+
+  /** For the remote port and its clients. */
+  public static Certificates ofRemotePort(Path directory) throws IOException {
+    return load(directory.resolve("remote-tls"));
+  }
+
   private static void writePem(Path file, String type, byte[] content) throws IOException {
     String text = Base64.getMimeEncoder().encodeToString(content);
     Files.write(file, List.of("-----BEGIN " + type + "-----", text, "-----END " + type + "-----"));

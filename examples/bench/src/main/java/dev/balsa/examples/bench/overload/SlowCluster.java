@@ -9,7 +9,6 @@ import dev.balsa.examples.kv.trial.Ports;
 import dev.balsa.raft.netty.tls.Certificates;
 import dev.balsa.remote.RemoteClient;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -43,8 +42,8 @@ final class SlowCluster implements AutoCloseable {
 
   /** Starts a process for each member, with TLS for peers and clients. */
   void startProcesses(boolean usesSqlite, Path directory) throws IOException, InterruptedException {
-    LoopbackCertificate.create(Files.createDirectories(directory));
-    tls = LoopbackCertificate.load(directory);
+    LoopbackCertificate.createForBothPorts(directory);
+    tls = LoopbackCertificate.ofRemotePort(directory);
     List<String> arguments = new ArrayList<>(addresses);
     arguments.addAll(0, List.of(directory.toString(), String.valueOf(usesSqlite)));
     for (int id = 1; id <= SlowMember.COUNT; id++) {

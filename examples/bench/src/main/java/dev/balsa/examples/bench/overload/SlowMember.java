@@ -35,7 +35,7 @@ final class SlowMember implements AutoCloseable {
       Path directory,
       boolean usesSqlite,
       List<String> addresses,
-      @Nullable Certificates tls)
+      @Nullable Path certificates)
       throws IOException {
     Members all = Members.none();
     for (int i = 0; i < COUNT; i++) {
@@ -43,20 +43,27 @@ final class SlowMember implements AutoCloseable {
     }
     TypedMachine<Command, Long> machine = service.newMachine(usesSqlite);
     var transport = NettyTransport.builder().bind(addresses.get(id - 1));
+    if (certificates != null) {
+      transport.tls(LoopbackCertificate.ofPeerPort(certificates));
+    }
     RaftNode<Applied<Long>> node =
         RaftNode.<Applied<Long>>builder()
             .preset()
             .self(id)
             .storage(Wal.in(directory.resolve("wal")))
             .machineDirectory(directory.resolve("machine"))
-            .transport((tls == null ? transport : transport.tls(tls)).build())
+            .transport(transport.build())
             .stateMachine(machine)
             .bootstrap(all)
             .start();
     var port =
         RemoteServer.of(SlowService.PROTOCOL, node, machine, (state, nanos) -> service.spend(nanos))
             .bind(addresses.get(COUNT + id - 1));
-    server = (tls == null ? port : port.tls(tls.keyManager(), tls.trustManager())).start();
+    if (certificates != null) {
+      Certificates tls = LoopbackCertificate.ofRemotePort(certificates);
+      port.tls(tls.keyManager(), tls.trustManager());
+    }
+    server = port.start();
     group = TypedGroup.of(node, machine);
   }
 
@@ -73,7 +80,7 @@ final class SlowMember implements AutoCloseable {
                   Path.of(arguments[1]),
                   Boolean.parseBoolean(arguments[3]),
                   List.of(arguments).subList(4, arguments.length),
-                  LoopbackCertificate.load(Path.of(arguments[2])));
+                  Path.of(arguments[2]));
           return (name, numbers) -> member.group.readyTerm();
         });
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote.server;
 
+import dev.balsa.raft.model.GatedFeature;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.GroupSettings;
 import dev.balsa.raft.service.Session;
@@ -10,6 +11,8 @@ import dev.balsa.remote.Authorizer.Action;
 import dev.balsa.remote.Caller;
 import dev.balsa.remote.RemoteServer;
 import dev.balsa.remote.common.Failures;
+import dev.balsa.remote.proto.Request;
+import dev.balsa.remote.server.ServerOptions.SessionBinding;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Grpc;
@@ -24,6 +27,7 @@ import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -49,12 +53,14 @@ final class Access implements ServerInterceptor {
   /** 0 for the default, which applies only to groups in strict mode. */
   private final int sharePercent;
 
-  private final boolean bindsSessions;
+  private final SessionBinding binding;
+  private final ServerOptions.@Nullable Tls portTls;
 
   Access(ServerOptions options, Function<@Nullable X509Certificate, Caller> callers) {
     this.authorizer = options.authorizer();
     this.sharePercent = options.sessionSharePercent();
-    this.bindsSessions = options.bindsSessions();
+    this.portTls = options.tls();
+    this.binding = portTls == null ? SessionBinding.NEVER : options.sessionBinding();
     this.callers = callers;
   }
 
@@ -112,13 +118,17 @@ final class Access implements ServerInterceptor {
       // Behind a proxy all clients have one address, so each connection counts as a caller.
       return new CallerIdentity(
           callers.apply(null),
-          new Session.Owner(ThreadLocalRandom.current().nextLong(), share, false));
+          new Session.Owner(ThreadLocalRandom.current().nextLong(), share, false),
+          null);
     }
     try {
-      X509Certificate certificate = (X509Certificate) tls.getPeerCertificates()[0];
+      List<X509Certificate> chain =
+          Arrays.stream(tls.getPeerCertificates()).map(X509Certificate.class::cast).toList();
+      X509Certificate certificate = chain.get(0);
       return new CallerIdentity(
           callers.apply(certificate),
-          Session.Owner.of(ownerNameOf(certificate), share, bindsSessions));
+          Session.Owner.of(ownerNameOf(certificate), share, false),
+          new RevocationCheck(Objects.requireNonNull(portTls).clients(), chain));
     } catch (SSLPeerUnverifiedException | CertificateParsingException e) {
       throw new IllegalStateException("the handshake requires a valid client certificate", e);
     }
@@ -131,14 +141,45 @@ final class Access implements ServerInterceptor {
         certificate.getSubjectAlternativeNames().stream().map(List::toArray).toArray());
   }
 
-  /** The owner of the sessions and keys that a caller adds to this replica; null for none. */
-  Session.@Nullable Owner ownerOf(CallerIdentity caller, RaftNode<?> node) {
+  /** The owner of the session or key that a request adds or uses on this replica; null for none. */
+  Session.@Nullable Owner ownerOf(CallerIdentity caller, Request request, RaftNode<?> node) {
     // A service of an earlier release may rely on one caller having the whole table.
-    boolean isLimited = sharePercent == 0 ? GroupSettings.of(node).isStrict() : sharePercent < 100;
-    return isLimited || bindsSessions ? caller.owner() : null;
+    boolean isLimited =
+        sharePercent == 0
+            ? binding == SessionBinding.ALWAYS || GroupSettings.of(node).isStrict()
+            : sharePercent < 100;
+    boolean opens = request.hasOpenSession() || request.hasOpenOrderedSession();
+    boolean isForSession = opens || request.hasCloseSession() || request.getSession() != 0;
+    boolean isBound = (isLimited || isForSession) && isBound(opens, node);
+    if (!isLimited && !isBound) {
+      return null;
+    }
+    Session.Owner owner = caller.owner();
+    return new Session.Owner(owner.id(), isLimited ? owner.sharePercent() : 100, isBound);
+  }
+
+  /**
+   * A member of preview 14 does not name the caller by default, so a client that failed over to it
+   * would lose a bound session. Sessions are therefore bound only at a level that it cannot run.
+   * Their commands name the caller at lower levels too, because this replica may lag behind a
+   * raise.
+   */
+  private boolean isBound(boolean opens, RaftNode<?> node) {
+    return switch (binding) {
+      case ALWAYS -> true;
+      case NEVER -> false;
+      case AUTOMATIC ->
+          (opens ? GatedFeature.BOUND_SESSIONS : GatedFeature.CALLER_OWNERSHIP)
+              .isOn(node.status().membership().featureLevel());
+    };
   }
 
   void check(CallerIdentity caller, Action action, long group) {
+    if (caller.revocation() != null && caller.revocation().isRevoked()) {
+      throw new RequestRefusedException(
+          "PERMISSION_DENIED",
+          "the certificate of %s has been revoked; connect with a new one".formatted(caller));
+    }
     try {
       if (authorizer.allows(caller.caller(), action, group)) {
         return;

@@ -6,6 +6,7 @@ import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Session;
 import dev.balsa.raft.service.TypedClient;
+import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -27,11 +28,11 @@ final class ConnectionClient {
    * @param commands the port's codec, which is the same in each call
    * @param owner whose share of the session table the command uses; null for no one's
    */
-  @SuppressWarnings({"unchecked", "ReferenceEquality"}) // the same codec, node and owner
+  @SuppressWarnings({"unchecked", "ReferenceEquality"}) // the same codec and node
   <C, R> TypedClient<C, R> get(
       Codec<C> commands, RaftNode<Applied<R>> node, Session.@Nullable Owner owner) {
     Built known = last;
-    if (known != null && known.node == node && known.owner == owner) {
+    if (known != null && known.node == node && Objects.equals(known.owner, owner)) {
       return (TypedClient<C, R>) known.client;
     }
     TypedClient<C, R> plain = TypedClient.forPort(commands, node);

@@ -3,12 +3,15 @@ package dev.balsa.remote.server;
 
 import dev.balsa.raft.diagnosis.HostReport;
 import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RecoveryPlan;
 import dev.balsa.raft.shard.Shards;
+import dev.balsa.remote.common.HostNames;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
@@ -107,6 +110,17 @@ public record LocalGroups(
 
   Membership hosts() {
     return main.status().membership();
+  }
+
+  /** The names in the peer and client addresses of all hosts. */
+  HostNames hostNames() {
+    Membership hosts = hosts();
+    List<String> addresses = new ArrayList<>();
+    for (Member member : hosts.members()) {
+      addresses.add(Members.addressOf(member));
+      hosts.clientAddress(member.id()).ifPresent(addresses::add);
+    }
+    return new HostNames(addresses);
   }
 
   /** The client address of the group's leader, unless that is this host or unknown. */

@@ -145,6 +145,8 @@ public final class LibraryOptions {
   static RemoteServer.Builder remote(Settings settings, RemoteServer.Builder server) {
     if (settings.isOn(REMOTE_BIND_SESSIONS)) {
       server.bindSessions();
+    } else if (settings.has(REMOTE_BIND_SESSIONS)) {
+      server.shareSessions();
     }
     if (settings.has(REMOTE_MAX_CALLS_PER_CONNECTION)) {
       server.maxCallsPerConnection(settings.count(REMOTE_MAX_CALLS_PER_CONNECTION));

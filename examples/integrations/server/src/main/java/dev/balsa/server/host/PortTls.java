@@ -2,14 +2,10 @@
 package dev.balsa.server.host;
 
 import dev.balsa.raft.netty.tls.Certificates;
+import dev.balsa.raft.tls.pem.Authorities;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.PublicKey;
-import java.security.cert.X509Certificate;
-import java.util.Collections;
-import java.util.List;
-import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.NullMarked;
@@ -28,12 +24,8 @@ public interface PortTls {
 
   X509TrustManager trust();
 
-  /** Compares keys, because a renewed CA certificate verifies all that the old one did. */
-  static boolean shareAuthority(X509TrustManager one, X509TrustManager other) {
-    return !Collections.disjoint(authorityKeys(one), authorityKeys(other));
-  }
-
-  private static List<PublicKey> authorityKeys(X509TrustManager trust) {
-    return Stream.of(trust.getAcceptedIssuers()).map(X509Certificate::getPublicKey).toList();
+  /** Whether the peer port would trust a certificate from the clients' CAs. */
+  static boolean shareAuthority(X509TrustManager members, X509TrustManager clients) {
+    return Authorities.letClientActAsMember(members, clients);
   }
 }

@@ -13,13 +13,18 @@ import org.jspecify.annotations.NullMarked;
 /** Keeps the certificate authorities (CAs) of the peer port and of the remote port apart. */
 @NullMarked
 public final class Authorities {
-  /** A trust manager that reads its CAs again when their file changes. For any thread. */
+  /**
+   * A trust manager that reads its CAs and revocation lists again when they change. For any thread.
+   */
   public interface Reloading {
     /** The CAs in use. It takes no lock, because the other port asks during its own reload. */
     List<X509Certificate> loadedAuthorities();
 
     /** From now on, the former CAs stay in use if the file's are such that this is true. */
     void refuseAuthorities(Predicate<List<X509Certificate>> isShared);
+
+    /** Whether a readable revocation list names a certificate of the chain. It may read a file. */
+    boolean isRevoked(List<X509Certificate> chain);
   }
 
   private Authorities() {}
