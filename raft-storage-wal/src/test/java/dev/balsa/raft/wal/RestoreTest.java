@@ -12,6 +12,7 @@ import dev.balsa.raft.backup.BackupPart;
 import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.backup.FileSink;
 import dev.balsa.raft.backup.GroupImage;
+import dev.balsa.raft.backup.RestoreOptions;
 import dev.balsa.raft.backup.RestoreResult;
 import dev.balsa.raft.contract.MemoryNetwork;
 import dev.balsa.raft.lease.LeaseReads;
@@ -176,9 +177,11 @@ class RestoreTest {
     newDisks();
     long hash = FOUNDERS.clusterId("\0restored from " + backup.info().id());
     Wal.in(config()).format((0x0bac09L << 40) | (hash & ((1L << 40) - 1)), 1);
-    assertThat(host().bootstrap(FOUNDERS, "").restore(backup)).isEqualTo(RestoreResult.RESTORED);
+    assertThat(host().bootstrap(FOUNDERS, "").restore(backup, RestoreOptions.DEFAULTS))
+        .isEqualTo(RestoreResult.RESTORED);
     assertThat(firstTerm()).isEqualTo(1 << 23);
-    assertThat(host().bootstrap(FOUNDERS, "").restore(backup)).isEqualTo(RestoreResult.UNCHANGED);
+    assertThat(host().bootstrap(FOUNDERS, "").restore(backup, RestoreOptions.DEFAULTS))
+        .isEqualTo(RestoreResult.UNCHANGED);
   }
 
   private long firstTerm() throws IOException {
