@@ -31,11 +31,43 @@ record PowerCut(Path before, Path after, int answered) {
   private static final int TYPE_OFFSET = 5;
   private static final byte TRAILER = 2;
 
+  /** The cuts that one run of a release's cluster has recorded. */
+  record Recording(PowerCut inACommand, PowerCut inAConfiguration) {}
+
+  /** Runs three members of this release in {@code home}, and records two of their writes. */
+  static Recording record(Build release, Path home, List<String> addresses) throws IOException {
+    Path live = home.resolve("live");
+    List<ServiceMember> members = ServiceMember.cluster(live, addresses);
+    try {
+      for (ServiceMember member : members) {
+        member.start(release);
+        member.call("create 1");
+      }
+      members.forEach(member -> ShardService.await(member, "level 1", "" + release.featureLevel()));
+      for (int i = 1; i <= 5; i++) {
+        members.get(0).call("add-once 1 answered-" + i);
+      }
+      return new Recording(
+          during(n -> "add-once 1 last-" + n, members, live, home.resolve("command")),
+          during(n -> "set-note 1 " + n, members, live, home.resolve("configuration")));
+    } finally {
+      members.forEach(ServiceMember::kill);
+    }
+  }
+
+  /** Adds one command to this many, and waits until no member repairs anything. */
+  static void assertServes(List<ServiceMember> members, int commands) {
+    String receipt = members.get(0).call("add-once 1 after-" + commands);
+    assertThat(receipt).startsWith(commands + 1 + " at ");
+    members.forEach(member -> assertThat(member.call("read 1")).startsWith(commands + 1 + " "));
+    members.forEach(member -> ShardService.await(member, "repairs 1", "[]"));
+  }
+
   /**
    * Sends a request that writes one entry to group 1, whose members run in {@code live}. If a tick
    * or an election writes another meanwhile, it sends the request with the next number.
    */
-  static PowerCut during(
+  private static PowerCut during(
       IntFunction<String> request, List<ServiceMember> members, Path live, Path copies)
       throws IOException {
     ServiceMember first = members.get(0);
