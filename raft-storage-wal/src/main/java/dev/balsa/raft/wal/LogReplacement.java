@@ -17,6 +17,7 @@ import dev.balsa.raft.wal.format.CorruptionErrors;
 import dev.balsa.raft.wal.format.Damage;
 import dev.balsa.raft.wal.fs.FileSystem;
 import dev.balsa.raft.wal.fs.RehearsalFileSystem;
+import dev.balsa.raft.wal.recovery.TornWrite;
 import dev.balsa.raft.wal.segment.DataDirectory;
 import dev.balsa.raft.wal.segment.DurableEnd;
 import dev.balsa.raft.wal.segment.Segment;
@@ -44,6 +45,11 @@ import org.slf4j.LoggerFactory;
 @NullMarked
 final class LogReplacement {
   private static final Logger LOG = LoggerFactory.getLogger(LogReplacement.class);
+
+  static final String BROKEN_LAST_WRITE =
+      "its last write is corrupt, or was torn by a power cut under preview 14 or older. An intact"
+          + " quorum repairs that; if there is none, start all hosts and run 'balsa-admin recover"
+          + " --all' (in Java, RaftHost.recover), which keeps all that precedes that write";
 
   private final WalConfig config;
   private final FileSystem files;
@@ -84,11 +90,11 @@ final class LogReplacement {
     }
     Wal wal;
     try {
-      wal = LogOpener.openForHost(config, true);
+      wal = LogOpener.open(config, null, true);
     } catch (StateLostException e) {
       // A sole voter rules a replacement out, but must not keep the other groups from resuming.
       StateFile replacement = hasGroupThatMayResume(e) ? null : plan(e, stored);
-      if (!refuseIfOnlyShortened(e)) {
+      if (!refuseIfOnlyShortened(e) && !refuseIfOnlyLastWriteIsBroken()) {
         return replace(replacement == null ? plan(e, stored) : replacement);
       }
       wal = Wal.open(config);
@@ -138,6 +144,36 @@ final class LogReplacement {
       StateFile.of(identity, state).write(config);
       files.delete(end);
       files.syncDirectory(config.directory());
+      return true;
+    } finally {
+      DataDirectory.unlock(lock);
+    }
+  }
+
+  /**
+   * A power cut under preview 14 or older can leave such a write on every member at once, so the
+   * log must not be set aside before an intact quorum has answered. The write moves into a file of
+   * its own, and the rest of the log stays in place, refused, for that answer or for a recovery.
+   *
+   * @return false, with nothing changed, if the log does not open without its last write either
+   */
+  private boolean refuseIfOnlyLastWriteIsBroken() throws IOException {
+    AutoCloseable lock = DataDirectory.lock(config);
+    try {
+      TornWrite write = TornWrite.find(config);
+      LogIdentity identity = write == null ? null : LogOpener.identityWithout(write, config, null);
+      if (write == null || identity == null) {
+        return false;
+      }
+      write.keep();
+      DirectoryState state = StateFile.stateOf(config, identity);
+      if (state.refusal() == null) {
+        state = state.refused(HandshakeRefusal.OLDER_COPY, BROKEN_LAST_WRITE).needingProof(true);
+      }
+      // Durable first: the write may have held a vote, and only this keeps the log from voting.
+      StateFile.of(identity, state.lackingLastWrite()).write(config);
+      write.warn("its bytes are kept in " + write.file() + ", and the member waits for its peers");
+      write.discardIn(files);
       return true;
     } finally {
       DataDirectory.unlock(lock);

@@ -22,27 +22,22 @@ import org.jspecify.annotations.Nullable;
 final class RepairRehearsal {
   private static final String MARKED =
       "; its commands are fetched from a peer, or dropped if no voter has an intact copy";
-  private static final String DISCARDED = "; it is discarded";
-  private static final String COMPARES =
-      ", and the member votes again once it has compared its log with its peers'";
 
   private RepairRehearsal() {}
 
   static RepairForecast run(WalConfig rehearsal) throws IOException {
     List<String> needed = new ArrayList<>();
     TornWrite write = TornWrite.find(rehearsal);
-    String torn = write == null ? "" : write + ", and nothing in it is missing";
-    try (Wal wal = LogOpener.openForHost(rehearsal.withRepair(true), false)) {
+    boolean isInDoubt = write != null && write.isInDoubt();
+    String torn = !isInDoubt ? "" : write + ", and nothing in it is missing";
+    try (Wal wal = LogOpener.open(rehearsal.withRepair(true), null, false)) {
       DirectoryState state = wal.directoryState();
       if (state.refusal() != null) {
         String lost = "the directory lacks writes that it acknowledged (" + state.finding() + ")";
         return new RepairForecast(Outcome.STATE_LOST, List.of(lost));
       }
-      if (wal.hasDiscardedWrite) {
-        torn = write + (state.withdrawnGroups().isEmpty() ? DISCARDED : DISCARDED + COMPARES);
-      }
       for (long group : wal.storedGroups()) {
-        if (!wal.hasDiscardedWrite && state.withdrawnGroups().contains(group)) {
+        if (state.withdrawnGroups().contains(group)) {
           needed.add("group " + group + ": the end of its log, which this replica may have lost");
         }
         EntryId snapshot = Objects.requireNonNull(wal.recover(group)).snapshot().id();
@@ -50,7 +45,7 @@ final class RepairRehearsal {
         // The member needs no copy of an entry that its snapshot covers, only that snapshot.
         corrupt.removeIf(entry -> entry.index() <= snapshot.index());
         if (corrupt.removeAll(Set.copyOf(wal.tornEntries(group)))) {
-          torn = (write == null ? "a write before an earlier start is incomplete" : write) + MARKED;
+          torn = (!isInDoubt ? "a write before an earlier start is incomplete" : write) + MARKED;
         }
         if (!corrupt.isEmpty()) {
           needed.add(
@@ -70,7 +65,10 @@ final class RepairRehearsal {
         }
       }
     } catch (StateLostException e) {
-      return new RepairForecast(Outcome.STATE_LOST, List.of(String.valueOf(e.getMessage())));
+      boolean isOnlyLastWrite =
+          write != null && LogOpener.identityWithout(write, rehearsal.withRepair(true), null) != null;
+      String lost = isOnlyLastWrite ? LogReplacement.BROKEN_LAST_WRITE : e.getMessage();
+      return new RepairForecast(Outcome.STATE_LOST, List.of(String.valueOf(lost)));
     } catch (WalException e) {
       return new RepairForecast(Outcome.STOPS, List.of(String.valueOf(e.getMessage())));
     }

@@ -4,6 +4,9 @@ package dev.balsa.raft.wal;
 import dev.balsa.raft.spi.LogDirectory;
 import dev.balsa.raft.wal.fs.RehearsalFileSystem;
 import dev.balsa.raft.wal.segment.StateFile;
+import dev.balsa.raft.spi.LogIdentity;
+import dev.balsa.raft.spi.StateLostException;
+import dev.balsa.raft.wal.recovery.TornWrite;
 import java.io.IOException;
 import java.util.random.RandomGenerator;
 
@@ -36,8 +39,16 @@ record WalDirectory(WalConfig config, RandomGenerator random) implements LogDire
         config
             .withFileSystem(new RehearsalFileSystem(config.fileSystem()))
             .withSpareExecutor(task -> {});
-    try (Wal wal = LogOpener.openForHost(rehearsal, false)) {
+    try (Wal wal = LogOpener.open(rehearsal, null, false)) {
       return Contents.of(wal);
+    } catch (StateLostException e) {
+      // A start keeps such a log in place.
+      TornWrite write = TornWrite.find(rehearsal);
+      LogIdentity owner = write == null ? null : LogOpener.identityWithout(write, rehearsal, null);
+      if (owner == null) {
+        throw e;
+      }
+      return new Contents(owner.clusterId(), owner.member().id(), false);
     }
   }
 

@@ -47,6 +47,7 @@ public final class DirectoryState {
     boolean wasRefused;
     boolean wasOutdated;
     boolean isRestoring;
+    boolean lacksLastWrite;
     final TreeSet<Long> withdrawnGroups = new TreeSet<>();
     List<Skip> skips = List.of();
     final TreeSet<Long> formerGroups = new TreeSet<>();
@@ -70,6 +71,7 @@ public final class DirectoryState {
     next.wasRefused = fields.wasRefused;
     next.wasOutdated = fields.wasOutdated;
     next.isRestoring = fields.isRestoring;
+    next.lacksLastWrite = fields.lacksLastWrite;
     next.withdrawnGroups.addAll(fields.withdrawnGroups);
     next.skips = fields.skips;
     next.formerGroups.addAll(fields.formerGroups);
@@ -157,6 +159,7 @@ public final class DirectoryState {
         next -> {
           next.withdrawnGroups.clear();
           next.withdrawnGroups.addAll(groups);
+          next.lacksLastWrite &= !groups.isEmpty();
           next.finding = found;
         });
   }
@@ -177,6 +180,19 @@ public final class DirectoryState {
           next.needsProof = false;
           next.wasOutdated = true;
         });
+  }
+
+  /**
+   * Whether the log was opened without its broken last write. Its replicas then resume only with an
+   * intact quorum, or through a recovery. It ends when the last of them is no longer withdrawn.
+   */
+  public boolean lacksLastWrite() {
+    return fields.lacksLastWrite;
+  }
+
+  /** The same, with {@link #lacksLastWrite}. */
+  public DirectoryState lackingLastWrite() {
+    return with(next -> next.lacksLastWrite = true);
   }
 
   /** Whether the restore of a backup has begun here and not ended, so that no host may start. */

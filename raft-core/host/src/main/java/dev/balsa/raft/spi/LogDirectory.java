@@ -71,8 +71,8 @@ public interface LogDirectory {
    * directory, which then fails on corruption as before.
    *
    * <p>A broken last write may be taken for one that a crash left unfinished. Its commands are then
-   * {@linkplain LogEngine#tornEntries torn}, or it is discarded and the groups that have other
-   * members are {@linkplain DirectoryState#withdrawnGroups withdrawn}.
+   * {@linkplain LogEngine#tornEntries torn}. If it cannot stay in the log, the directory is refused
+   * and {@linkplain DirectoryState#lacksLastWrite lacks that write}.
    */
   default LogDirectory withRepair() {
     return this;

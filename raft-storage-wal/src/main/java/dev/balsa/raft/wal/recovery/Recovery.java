@@ -326,7 +326,7 @@ public final class Recovery {
               + ", which ends with a footer");
     }
     trimTail(segment);
-    confirmLastBatch();
+    confirmLastBatch(segment.header().sectorBytes());
   }
 
   /** Decides between a write cut short, which goes, and damage, which stays for a person to see. */
@@ -382,14 +382,20 @@ public final class Recovery {
    * process may have died before its sync, or its sync may have failed, after which the system
    * takes the pages for clean and no later sync would write them.
    */
-  private void confirmLastBatch() throws IOException {
+  private void confirmLastBatch(int sectorBytes) throws IOException {
     if (lastBatchOffset == 0) {
       return;
     }
     if (reader.look(lastBatchOffset) != Found.BATCH) {
       throw new WalException("the last batch read differently the second time");
     }
-    file.writeFully(reader.batch(), lastBatchOffset);
+    ByteBuffer batch = reader.batch();
+    int trailer = batch.limit() - sectorBytes;
+    // The crash may have come before the first of a batch's two syncs. Its trailer must still not
+    // reach the disk before its body.
+    file.writeFully(batch.slice(0, trailer), lastBatchOffset);
+    file.force();
+    file.writeFully(batch.slice(trailer, sectorBytes), lastBatchOffset + trailer);
     file.force();
   }
 

@@ -2,6 +2,7 @@
 package dev.balsa.raft.wal.recovery;
 
 import dev.balsa.raft.wal.WalConfig;
+import dev.balsa.raft.wal.WalException;
 import dev.balsa.raft.wal.format.Checksums;
 import dev.balsa.raft.wal.format.RecordType;
 import dev.balsa.raft.wal.format.SegmentHeader;
@@ -10,6 +11,7 @@ import dev.balsa.raft.wal.fs.RehearsalFileSystem;
 import dev.balsa.raft.wal.fs.StorageFile;
 import dev.balsa.raft.wal.recovery.SalvagedHeaders.Found;
 import dev.balsa.raft.wal.recovery.SegmentScanner.Kind;
+import dev.balsa.raft.wal.segment.DataDirectory;
 import dev.balsa.raft.wal.segment.DurableEnd;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -23,8 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A last batch that is in doubt. A disk may store the trailer of an unsynced write and not an
- * earlier sector, which looks the same as an acknowledged batch that became corrupt.
+ * A last batch that has its trailer, and is broken before that. A disk may store the trailer of an
+ * unsynced write and not an earlier sector, which looks the same as an acknowledged batch that
+ * became corrupt. The batch is then {@linkplain #isInDoubt in doubt}.
  *
  * <p>The batch's bytes are kept in a file, whose name has their position and checksum. The writes
  * of a start hide that the batch was the last, so that file is also the marker by which later
@@ -42,9 +45,17 @@ public final class TornWrite {
   private final long offset;
   private final ByteBuffer bytes;
   private final Path file;
+  private final boolean survivesTearing;
+  private boolean isRecent;
 
   private TornWrite(
-      WalConfig config, Path segment, SegmentHeader header, long offset, ByteBuffer bytes) {
+      WalConfig config,
+      Path segment,
+      SegmentHeader header,
+      long offset,
+      ByteBuffer bytes,
+      boolean survivesTearing) {
+    this.survivesTearing = survivesTearing;
     this.config = config;
     this.segment = segment;
     this.sectorBytes = header.sectorBytes();
@@ -56,14 +67,13 @@ public final class TornWrite {
         config.directory().resolve(String.format(Locale.ROOT, "%d-%08x.torn", position, checksum));
   }
 
-  /** The batch that is in doubt; null if there is none. Changes nothing. */
+  /** Null unless the log ends in such a batch. Changes nothing. */
   public static @Nullable TornWrite find(WalConfig config) throws IOException {
     DurableEnd recorded = DurableEnd.read(config);
-    // Without the end file, nothing shows that the batch is recent.
-    List<Found> files = recorded == null ? List.of() : SalvagedHeaders.read(config, recorded);
+    List<Found> files = SalvagedHeaders.read(config, recorded);
     Found last = files.isEmpty() ? null : files.get(files.size() - 1);
     SegmentHeader header = last == null ? null : last.header();
-    if (recorded == null || last == null || header == null) {
+    if (last == null || header == null) {
       return null;
     }
     try (StorageFile opened = config.fileSystem().openForReading(last.path())) {
@@ -73,11 +83,14 @@ public final class TornWrite {
       TornWrite found = null;
       long offset = header.sectorBytes() + (long) header.headBytes();
       for (Kind kind = scanner.read(offset); kind != Kind.END; kind = scanner.read(offset)) {
-        boolean isRecent =
-            recorded.describes(header, bootEpoch.get())
-                && recorded.position() <= header.firstPosition() + offset;
         // Any later block shows that this batch was synced, so only the last result counts.
-        found = isRecent ? read(config, last.path(), header, scanner, offset) : null;
+        found = read(config, last.path(), header, scanner, offset);
+        // Without the end file, nothing shows that the batch is recent.
+        if (found != null && recorded != null) {
+          found.isRecent =
+              recorded.describes(header, bootEpoch.get())
+                  && recorded.position() <= header.firstPosition() + offset;
+        }
         if (kind == Kind.BATCH) {
           scanner.forEachRecord(
               (record, payload) -> {
@@ -97,15 +110,29 @@ public final class TornWrite {
       WalConfig config, Path segment, SegmentHeader header, SegmentScanner scanner, long offset)
       throws IOException {
     ByteBuffer bytes = scanner.brokenBeforeTrailer(offset);
-    return bytes == null ? null : new TornWrite(config, segment, header, offset, bytes);
+    return bytes == null ? null : new TornWrite(config, segment, header, offset, bytes, scanner.survivesTearing(offset, bytes));
   }
 
-  /** Whether the part that the scanner has just read at this offset was {@link #keep kept}. */
+  /** Whether the end file shows that the batch was written shortly before a crash. */
+  public boolean isRecent() {
+    return isRecent;
+  }
+
+  /**
+   * Whether its commands may be dropped as never durable. The body of a batch that would not survive
+   * tearing is synced before its trailer, so such a batch counts as corrupt. Preview 14 and older
+   * releases did not do that, but no format says which release wrote a batch.
+   */
+  public boolean isInDoubt() {
+    return isRecent && survivesTearing;
+  }
+
+  /** Whether the part that the scanner has just read at this offset was kept as being in doubt. */
   static boolean isKept(
       WalConfig config, Path segment, SegmentHeader header, SegmentScanner scanner, long offset)
       throws IOException {
     TornWrite write = read(config, segment, header, scanner, offset);
-    return write != null && config.fileSystem().exists(write.file);
+    return write != null && write.survivesTearing && config.fileSystem().exists(write.file);
   }
 
   /** The file that {@link #keep} writes. */
@@ -113,8 +140,37 @@ public final class TornWrite {
     return file;
   }
 
-  /** Durably copies the batch into its file. */
+  /**
+   * Durably copies the batch into its file.
+   *
+   * @throws WalException if it cannot. The start must then stop, because its own writes would make
+   *     the batch count as corrupt for good.
+   */
   public void keep() throws IOException {
+    // On a full disk, this frees the space for the file.
+    DataDirectory.removeLeftovers(config);
+    try {
+      copy();
+    } catch (IOException e) {
+      FileSystem files = config.fileSystem();
+      if (files.exists(file)) {
+        files.delete(file);
+      }
+      throw new WalException(
+          String.format(
+              Locale.ROOT,
+              "%s, and cannot be kept in %s (%s). The start needs %d free bytes, for that file and a"
+                  + " new segment, and the disk has %d. Free disk space, and start again",
+              this,
+              file,
+              e.getMessage(),
+              (long) bytes.limit() + config.segmentBytes(),
+              files.freeBytes(config.directory())),
+          e);
+    }
+  }
+
+  private void copy() throws IOException {
     FileSystem files = config.fileSystem();
     // A crash may have cut an earlier attempt short.
     try (StorageFile copy = files.exists(file) ? files.open(file) : files.create(file)) {
@@ -126,7 +182,7 @@ public final class TornWrite {
 
   /**
    * Zeroes the batch in these files. The trailer goes first. That is one sector, so a crash leaves
-   * the batch either in doubt, or cut short like any other.
+   * the batch either as it was, or cut short like any other.
    */
   public void discardIn(FileSystem files) throws IOException {
     int trailer = bytes.limit() - sectorBytes;

@@ -60,6 +60,7 @@ public record StateFile(
 
   private static final int WAS_OUTDATED = 32;
   private static final int RESTORING = 64;
+  private static final int LACKS_LAST_WRITE = 128;
 
   private static final int HEADER_BYTES = 8;
   private static final int ALIGNMENT = 4_096;
@@ -204,6 +205,7 @@ public record StateFile(
             | (state.wasRefused() ? WAS_REFUSED : 0)
             | (state.wasOutdated() ? WAS_OUTDATED : 0)
             | (state.isRestoring() ? RESTORING : 0)
+ | (state.lacksLastWrite() ? LACKS_LAST_WRITE : 0)
             | (state.needsProof() && state.isRepairable() ? UNREPAIRABLE | ONLY_UNPROVEN : 0));
     out.writeInt(state.formerGroups().size());
     for (long group : state.formerGroups()) {
@@ -297,6 +299,7 @@ public record StateFile(
     state = state.withdrawing(withdrawn, finding);
     state = (flags & WAS_OUTDATED) != 0 ? state.onceOutdated() : state;
     state = state.restoring((flags & RESTORING) != 0);
+    state = (flags & LACKS_LAST_WRITE) != 0 ? state.lackingLastWrite() : state;
     state = (flags & WAS_REFUSED) != 0 ? state.onceRefused() : state;
     state = state.needingProof(!refusal.isEmpty() && (flags & PROVEN) == 0);
     state = (flags & REPLACEMENT) != 0 ? state.replacing(groups) : state;

@@ -22,11 +22,6 @@ public final class Observed {
   private final List<Persist> inFlight = new ArrayList<>();
   private MemberLog submitted;
   private MemberLog acknowledged;
-
-  /** The last synced write and the unsynced ones after it, and the log without them. */
-  private final List<Persist> lastWrite = new ArrayList<>();
-
-  private MemberLog beforeLastWrite;
   private int boot;
   private boolean mayAbstain;
 
@@ -101,13 +96,6 @@ public final class Observed {
     }
   }
 
-  /** Treats the last synced write as if it had never ended. All earlier ones are still owed. */
-  public void forgetLastWrite() {
-    acknowledged = beforeLastWrite.copy();
-    inFlight.addAll(0, lastWrite);
-    lastWrite.clear();
-  }
-
   /** A write begins. */
   public void onWriting(Persist persist) {
     inFlight.add(persist);
@@ -116,11 +104,6 @@ public final class Observed {
 
   /** All writes that had begun have ended. */
   public void onWritten() {
-    if (inFlight.stream().anyMatch(Persist::mustSync)) {
-      lastWrite.forEach(beforeLastWrite::write);
-      lastWrite.clear();
-    }
-    lastWrite.addAll(inFlight);
     inFlight.forEach(acknowledged::write);
     inFlight.clear();
   }
@@ -129,8 +112,6 @@ public final class Observed {
   public void onStarted(MemberLog found) {
     boot++;
     inFlight.clear();
-    lastWrite.clear();
-    beforeLastWrite = found.copy();
     acknowledged = found;
     submitted = found.copy();
   }

@@ -26,8 +26,6 @@ public enum Excuse {
       OPERATOR, "the simulator kept a member down whose disk had lost writes unnoticed"),
   GROUP_DELETED(DATA_LOST, "the simulator deleted a further group that had lost replicas"),
   COPY_DISCARDED(OPERATOR, "the simulator discarded a replica that was kept for lack of proof"),
-  EARLIER_ATTEMPT_DISCARDED(
-      OPERATOR, "a copy with a torn write waited until another attempt's replica was discarded"),
   DISCARD_REQUESTED(
       DATA_LOST, "a replica of an old founding was deleted on request, without proof"),
   CORRUPTION_NOT_REPORTED(
@@ -52,11 +50,6 @@ public enum Excuse {
       OPERATOR, "the simulator restarted a host whose new group failed on a full disk"),
   ABSENT_VOTER(OPERATOR, "a group with a torn write waited for an absent voter"),
   LOST_VOTER(OPERATOR, "a group with a torn write needs a recovery, because a voter has no log"),
-  NON_VOTER(OPERATOR, "a group with a torn write in a change of members waited for a non-voter"),
-  DISCARD_NEEDS_LEVEL(
-      OPERATOR, "below feature level 3 a torn write was withheld, or cost a member its log"),
-  CORRUPT_WRITE_DISCARDED(
-      BOOKKEEPING, "a member discarded its corrupt last write as torn, and withdrew"),
   BETWEEN_FOLLOWERS(
       OPERATOR, "status counted on two followers whose link to each other was faulty"),
   HUNG_FUTURES(

@@ -38,7 +38,8 @@ public enum Situation {
   TORN_DROPPED_WITH_SHARDS("all voters drop a torn entry, with shards"),
   TORN_DROPPED_WITH_LEARNER("all voters drop a torn entry, beside a learner"),
   TORN_DROPPED_IN_JOINT("all voters drop a torn entry, in a joint configuration"),
-  TORN_WRITE_DISCARDED("a start discards a torn write whose entries cannot be marked"),
+  CUT_BETWEEN_SYNCS("the power fails between the two syncs of a write"),
+  LAST_WRITES_CORRUPT("several last writes become corrupt during a change of members"),
   CUT_IN_CURE("the power fails again before a torn entry is repaired or dropped"),
 
   // Voters that run, but cannot help.

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * Corrupts the data of the main group's entries and snapshots on one disk, and leaves term, vote
  * and entry identities alone. The caller can refuse a fault by its effect. That effect is
  * predicted, and not tried on the log: a log that wrongly gave up would otherwise never get the
- * fault. Only on a disk with a torn write that is yet to be discarded is the fault tried first.
+ * fault.
  */
 @NullMarked
 public final class DataCorruption {
@@ -45,9 +45,6 @@ public final class DataCorruption {
 
   /** The same for an entry that a power cut has torn, which excuses no failure. */
   private boolean mayBeTorn;
-
-  /** Whether a cut has ever reordered a write. A log that awaits a discard reads as intact. */
-  private boolean wasReordered;
 
   /** The entries that were corrupted after they were durable, although they may look torn. */
   private final Set<EntryId> corrupted = new TreeSet<>();
@@ -69,7 +66,6 @@ public final class DataCorruption {
 
   void onReordered() {
     mayBeTorn = true;
-    wasReordered = true;
   }
 
   private boolean wasNeverDurable(EntryId torn) {
@@ -142,7 +138,6 @@ public final class DataCorruption {
         marks.allows(areCopiesOf(entry, places), Withheld.UNLOCATED_ENTRY) ? readable() : null;
     if (before == null
         || !marks.allows(!before.corrupt().contains(entry.id()), Withheld.SECOND_DISK_FAULT)
-        || !marks.allows(!preventsDiscard(places, bit), Withheld.SECOND_DISK_FAULT)
         || !isAllowed.test(before.withCorrupt(entry.id()))) {
       return false;
     }
@@ -150,19 +145,6 @@ public final class DataCorruption {
     corrupted.add(entry.id());
     isPending = true;
     return true;
-  }
-
-  /**
-   * Whether the next start has to discard a torn write, and could not after this fault. It refuses
-   * if the batch before that write is corrupt, because that batch would then pass for torn too.
-   */
-  private boolean preventsDiscard(List<Place> places, int bit) {
-    if (!wasReordered || !DiskContents.hasWriteToDiscard(disk.files().copy())) {
-      return false;
-    }
-    SimulatedFileSystem copy = disk.files().copy();
-    places.forEach(place -> place.flipBit(copy, bit));
-    return DiskContents.read(copy, owner.observed(), this::wasNeverDurable) == null;
   }
 
   /**

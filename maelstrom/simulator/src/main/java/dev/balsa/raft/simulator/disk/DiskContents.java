@@ -9,6 +9,7 @@ import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.SnapshotStore;
+import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.sim.CrashMode;
 import dev.balsa.raft.wal.sim.SimulatedFileSystem;
 import java.io.IOException;
@@ -48,19 +49,10 @@ public record DiskContents(
     }
   }
 
-  /** Whether a start discards the last write as torn. Changes the copy. */
-  static boolean hasWriteToDiscard(SimulatedFileSystem copy) {
-    try (LogEngine wal = open(copy)) {
-      return wal.tornWritesDropped() > 0;
-    } catch (IOException e) {
-      return false;
-    }
-  }
-
   private static LogEngine open(SimulatedFileSystem copy) throws IOException {
     copy.crash(CrashMode.KEEP_ALL, SeededRandom.ofSeed(0));
     copy.limitCapacity(Long.MAX_VALUE);
-    return SimulatedDisk.openCopy(SimulatedDisk.config(copy).withRepair(true));
+    return Wal.open(SimulatedDisk.config(copy).withRepair(true));
   }
 
   private static boolean isIntact(LogEngine wal, EntryId snapshot) {

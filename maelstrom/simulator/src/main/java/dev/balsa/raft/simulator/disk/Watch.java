@@ -33,8 +33,8 @@ public final class Watch {
     /** By group: the logs that it has held since they were last lost or deleted. */
     Map<Long, Observed> logs();
 
-    /** Releases the log from what repair may skip: a corrupt compaction record or last write. */
-    void excuseLosses(long group, Observed log, MemberLog found);
+    /** Whether repair may have skipped a corrupt compaction record. */
+    boolean mayHaveLostCompaction();
 
     Entry read(long group, long index);
   }
@@ -168,7 +168,9 @@ public final class Watch {
     checkers = life == null ? null : life.checkers();
     all.onTerm(group, null, started.state().term());
     MemberLog found = MemberLog.of(started, entries(disk, started));
-    disk.excuseLosses(group, log, found);
+    if (disk.mayHaveLostCompaction()) {
+      log.forgetCompactionsAfter(found);
+    }
     check(each -> each.onRecovered(log, found));
     log.onStarted(found);
   }

@@ -92,9 +92,6 @@ public final class HostProcess implements Turns.Member {
             .disk()
             .open(cluster.bootstrap(), machine::wrap, (task, nanos) -> machine.later(nanos, task));
     this.storage = new ObservedLogEngine(machine.wrap(wal), cluster.groups(), machine.disk());
-    if (wal.tornWritesDropped() > 0) {
-      cluster.marks().on(Situation.TORN_WRITE_DISCARDED);
-    }
     this.transport = new SimulatedTransport(cluster.transports(), machine);
   }
 

@@ -58,7 +58,7 @@ public record TornWrites(Cluster<?> cluster) {
 
   /**
    * Whether a group has no leader because it needs an absent voter, which may hold a torn entry as
-   * committed, or a non-voter. If so, the seed is counted as excused.
+   * committed. If so, the seed is counted as excused.
    *
    * @param isHealed whether a machine has no fault left that keeps it from answering
    */
@@ -66,10 +66,6 @@ public record TornWrites(Cluster<?> cluster) {
     if (groups().anyMatch(group -> awaitsAbsentVoter(group, replicasOf(group, isHealed)))) {
       boolean mayReturn = !cluster.members().stream().allMatch(isHealed);
       cluster.marks().on(mayReturn ? Excuse.ABSENT_VOTER : Excuse.LOST_VOTER);
-      return true;
-    }
-    if (groups().anyMatch(group -> awaitsNonVoter(group, isHealed))) {
-      cluster.marks().on(Excuse.NON_VOTER);
       return true;
     }
     return false;
@@ -99,57 +95,13 @@ public record TornWrites(Cluster<?> cluster) {
     return voting.values().stream().anyMatch(replica -> canWinByQuorum(group, replica, voting));
   }
 
-  /**
-   * While the longest log's configuration is uncommitted, the voters may be others than it says. A
-   * replica that has discarded a write then also needs the learners and former members that it
-   * knows.
-   */
-  private boolean awaitsNonVoter(long group, Predicate<Machine> isHealed) {
-    Map<Long, NodeView> healed = replicasOf(group, isHealed);
-    if (healed.isEmpty() || canElect(group, healed)) {
-      return false;
-    }
-    NodeView longest =
-        Collections.max(
-            healed.values(),
-            Comparator.comparing(NodeView::lastId).thenComparing(NodeView::commit));
-    Membership latest = longest.membership();
-    return latest.id().index() > longest.commit()
-        && cluster.allMachines().stream()
-            .map(Machine::id)
-            .filter(host -> !latest.isVoter(host) && !answers(host, isHealed))
-            .anyMatch(host -> healed.keySet().stream().anyMatch(id -> asks(group, id, host)));
-  }
-
-  private boolean asks(long group, long id, long host) {
-    SimulatedTransport transport = cluster.member(id).transport();
-    return hasDiscardedWrite(group, id) && transport != null && transport.hasPeer(host);
-  }
-
-  /** A host answers even if it has no replica of the group. */
-  private boolean answers(long id, Predicate<Machine> isHealed) {
-    return cluster.members().stream()
-        .anyMatch(machine -> machine.id() == id && machine.isUp() && isHealed.test(machine));
-  }
-
   private boolean awaitsAbsentVoter(long group, Map<Long, NodeView> healed) {
     if (canElect(group, healed)) {
       return false;
     }
-    if (healed.keySet().stream().anyMatch(id -> isResuming(group, id))
-        && healed.values().stream().noneMatch(replica -> hasLongestLog(group, replica))) {
-      return true;
-    }
-    // A stale directory is as good as absent. One that has only discarded its last write answers.
+    // A stale directory is as good as absent.
     Map<Long, NodeView> present = new TreeMap<>(healed);
-    present.keySet().removeIf(id -> isWithdrawn(group, id) && !hasDiscardedWrite(group, id));
-    if (present.keySet().stream().anyMatch(id -> hasDiscardedWrite(group, id))) {
-      // Such a replica compares its log with the voters of the longest one.
-      NodeView longest = Collections.max(present.values(), Comparator.comparing(NodeView::lastId));
-      if (lacksVoter(group, longest.membership(), present)) {
-        return true;
-      }
-    }
+    present.keySet().removeIf(id -> isWithdrawn(group, id));
     if (cluster.has(Feature.SHARDS)) {
       // A replica that joins a founded shard abstains until a leader has reached it.
       present.values().removeIf(replica -> replica.membership().members().isEmpty());
@@ -174,42 +126,16 @@ public record TornWrites(Cluster<?> cluster) {
     Membership members = candidate.membership();
     Map<Long, NodeView> supporters = new TreeMap<>(voting);
     supporters.values().removeIf(peer -> !candidate.lastId().isAtLeast(peer.lastId()));
-    if (!hasLongestLog(group, candidate)) {
-      // Such a replica may have forgotten entries, so it votes only for the longest log.
-      supporters.keySet().removeIf(id -> isResuming(group, id));
-    }
     // An emptied founder goes by the first configuration, but abstains.
     return candidate.firstTorn() == null
         && candidate.lastIndex() > 0
         && Quorums.isQuorum(members, id -> isAmong(group, members.member(id), supporters));
   }
 
-  /** Only the voters' logs count, unless the replica has no committed configuration. */
-  private boolean hasLongestLog(long group, NodeView replica) {
-    Membership members = replica.membership();
-    boolean isSettled = !members.members().isEmpty() && members.id().index() <= replica.commit();
-    return replicasOf(group, machine -> !isSettled || members.isVoter(machine.id()))
-        .values()
-        .stream()
-        .allMatch(peer -> replica.lastId().isAtLeast(peer.lastId()));
-  }
-
   /** A host that has lost its directory is another member. */
   private boolean isAmong(long group, Member voter, Map<Long, NodeView> replicas) {
     return replicas.containsKey(voter.id())
         && voter.memberId().matches(node(group, voter.id()).status().self());
-  }
-
-  private boolean hasDiscardedWrite(long group, long id) {
-    return isWithdrawn(group, id) && cluster.member(id).disk().volume().wasReordered();
-  }
-
-  /** Whether a replica has resumed after a discarded write, and has yet to catch up. */
-  private boolean isResuming(long group, long id) {
-    return cluster.member(id).disk().volume().wasReordered()
-        && !isWithdrawn(group, id)
-        && node(group, id).repairs().stream()
-            .anyMatch(each -> each.group() == group && each.kind() == RepairStatus.Kind.STATE);
   }
 
   private boolean isWithdrawn(long group, long id) {

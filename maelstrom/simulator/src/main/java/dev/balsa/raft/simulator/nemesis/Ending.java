@@ -27,8 +27,8 @@ public final class Ending<R> {
   /** In how many election timeouts every member must have served a write and a read. */
   private static final int LIVENESS_TIMEOUTS = 20;
 
-  /** A silent learner is awaited for 30 more after a discarded write, and again before a drop. */
-  private static final int LEARNER_TIMEOUTS = 2 * 30;
+  /** A silent learner is awaited for 30 more before a torn entry is dropped. */
+  private static final int LEARNER_TIMEOUTS = 30;
 
   /** How many elections that may take. */
   private static final int LIVENESS_TERMS = 20;

@@ -16,7 +16,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The operator: creates, moves and deletes shards without waiting for earlier calls, and replaces a
@@ -35,9 +34,6 @@ final class PlacementWorkload {
 
   /** Off while a drill may need an unexpected replica. */
   boolean discardsCopies = true;
-
-  /** The copy whose only voter has refused to resume after a torn write, if any. */
-  @Nullable CopyWorkload blockedCopy;
 
   /** The shards that the catalog did not list when they were to be deleted. */
   private final Set<Long> notFound = new TreeSet<>();
@@ -113,9 +109,10 @@ final class PlacementWorkload {
 
   private void maybeDiscard(Server<?> server, UnexpectedReplica replica) {
     ShardProgram<?, ?, ?> process = server.program();
-    boolean isCompared = !replica.reason().startsWith("no leader");
-    if (process != null && replica.host() == server.id() && (isCompared || blocksCopy(replica))) {
-      world.marks().on(isCompared ? Excuse.COPY_DISCARDED : Excuse.EARLIER_ATTEMPT_DISCARDED);
+    if (process != null
+        && replica.host() == server.id()
+        && !replica.reason().startsWith("no leader")) {
+      world.marks().on(Excuse.COPY_DISCARDED);
       world.deletions(replica.shard()).forget(server.id());
       world.placements.discarded.add(replica);
       world.note("discard", server.id(), replica.toString());
@@ -127,10 +124,6 @@ final class PlacementWorkload {
                   .thenApply(done -> true),
           (done, failure) -> {});
     }
-  }
-
-  private boolean blocksCopy(UnexpectedReplica replica) {
-    return blockedCopy != null && blockedCopy.isBlockedBy(replica);
   }
 
   private void addHost(long id, Runnable next) {

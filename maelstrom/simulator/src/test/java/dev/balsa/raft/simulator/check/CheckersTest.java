@@ -403,22 +403,6 @@ class CheckersTest {
   }
 
   @Test
-  void aDiscardedLastWriteExcusesNoEarlierEntryOrVote() {
-    write(one, new HardState(2, 1, 0));
-    MemberLog withoutEntry = one.acknowledged().copy();
-    write(one, null, entry(2, 1, "a"));
-    MemberLog withoutLast = one.acknowledged().copy();
-    write(one, new HardState(3, 0, 0), entry(3, 2, "b"));
-    assertThat(Durability.lost(one, withoutLast)).isNotNull();
-
-    one.forgetLastWrite();
-    assertThat(Durability.lost(one, withoutLast)).isNull();
-    assertThat(Durability.lost(one, withoutEntry)).startsWith("the entry");
-    withoutLast.write(persist(new HardState(2, 0, 0)));
-    assertThat(Durability.lost(one, withoutLast)).contains("the disk has");
-  }
-
-  @Test
   void theHardStateIsFoundAgain() {
     write(one, new HardState(2, 1, 7));
     MemberLog found = new MemberLog(START);

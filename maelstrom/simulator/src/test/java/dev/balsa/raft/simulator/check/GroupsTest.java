@@ -36,7 +36,9 @@ class GroupsTest {
 
   private record Disk(long member, Map<Long, Observed> logs) implements Watch.Storage {
     @Override
-    public void excuseLosses(long group, Observed log, MemberLog found) {}
+    public boolean mayHaveLostCompaction() {
+      return false;
+    }
 
     @Override
     public Entry read(long group, long index) {

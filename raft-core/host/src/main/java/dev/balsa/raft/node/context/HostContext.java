@@ -183,7 +183,6 @@ public final class HostContext {
     this.localReads = new RequestGate(options.inboxCapacity(), 0);
     this.state = new HostState(identity.member(), listener, control, loops);
     this.repairs = new Repairs(identity.member(), metrics, listener, control);
-    repairs.onStart(directory.state().withdrawnGroups());
     repairs.countDroppedWrites(storage.tornWritesDropped());
     this.reports = new Reports(clock, options, metrics, calls, this::snapshotsOf);
   }

@@ -39,9 +39,6 @@ public final class Repairs {
   private final TreeMap<Key, RepairStatus> open =
       new TreeMap<>(Comparator.comparingLong(Key::group).thenComparing(Key::kind));
 
-  /** The groups that were withdrawn before this start, and have not resumed. */
-  private final Set<Long> withdrawnEarlier = new TreeSet<>();
-
   /** A copy of {@link #open} for the probes, which must not wait for a report that is logging. */
   private volatile List<RepairStatus> published = List.of();
 
@@ -53,11 +50,6 @@ public final class Repairs {
     metrics.repairsPending.readFrom(() -> all().size());
     metrics.repairsBlocked.readFrom(
         () -> all().stream().filter(status -> status.phase() == Phase.BLOCKED).count());
-  }
-
-  /** These groups are withdrawn for a torn write, or for a finding that an earlier run counted. */
-  synchronized void onStart(Set<Long> withdrawn) {
-    withdrawnEarlier.addAll(withdrawn);
   }
 
   /** Brings the counter up to the log engine's total. */
@@ -89,9 +81,6 @@ public final class Repairs {
     published = List.copyOf(open.values());
     boolean isNew = before == null || (!isOver && !isCorruption(before));
     metrics.corruptionsFound.add(isNew && isCorruption(status) ? 1 : 0);
-    if (isOver && status.kind() == Kind.STATE) {
-      withdrawnEarlier.remove(status.group());
-    }
     metrics.repairsCompleted.add(isOver ? 1 : 0);
     if (status.phase() == Phase.BLOCKED) {
       LOG.error(
@@ -108,9 +97,8 @@ public final class Repairs {
   }
 
   /** What a plain power cut leaves must raise no alarm about the disk. */
-  private boolean isCorruption(RepairStatus status) {
-    return !status.problem().equals(Runbook.TORN_WRITE.toString())
-        && !(status.kind() == Kind.STATE && withdrawnEarlier.contains(status.group()));
+  private static boolean isCorruption(RepairStatus status) {
+    return !status.problem().equals(Runbook.TORN_WRITE.toString());
   }
 
   private void notifyListener(RepairStatus status) {

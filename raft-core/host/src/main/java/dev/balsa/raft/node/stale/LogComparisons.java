@@ -50,11 +50,7 @@ public final class LogComparisons {
   /** How long voters wait for the other hosts; the catalog has time to resume meanwhile. */
   private static final int SEARCH_ROUNDS = 32;
 
-  /** For how many election timeouts voters wait for a learner, as they do with a torn entry. */
-  private static final int LEARNER_TIMEOUTS = 30;
-
   private final class Comparison {
-    final long beganAtNanos = context.clock.nanoTime();
     final Poll<ResumeRules.Pair> poll;
 
     /** The question: this replica's log in the current round. */
@@ -124,7 +120,7 @@ public final class LogComparisons {
             ? new ResumeRules.Objection(
                 "it may hold their only copy; restart the voters on their latest directories, or else recover the group from the replica to keep",
                 contradiction.problem())
-            : rules.objection();
+            : rules.objection(context.directory.state().lacksLastWrite());
     if (objection == null && isDue(rules, comparison) && resume(group, rules.permit())) {
       if (!rules.hasLeader()) {
         LOG.warn(
@@ -173,9 +169,6 @@ public final class LogComparisons {
 
   private boolean isDue(ResumeRules rules, Comparison comparison) {
     if (!rules.hasLeader()) {
-      if (awaitsLearner(rules, comparison)) {
-        return false;
-      }
       // The group may have moved off all these voters since, and they would serve a second copy.
       return (rules.haveAllHostsAnswered() && (knowsAllHosts() || hadResumedAlone()))
           || (!rules.isSoleVoter()
@@ -183,14 +176,6 @@ public final class LogComparisons {
     }
     return ++comparison.roundsWithLeader > PROOF_ROUNDS
         && (!context.directory.hasFinding() || withdrawals.canContain() || rules.isSuperseded());
-  }
-
-  /** If all voters have discarded a write, only a learner can know that it was committed. */
-  private boolean awaitsLearner(ResumeRules rules, Comparison comparison) {
-    long timeoutNanos = context.options.tick().toNanos() * context.options.electionTicks();
-    return !context.directory.hasFinding()
-        && !rules.haveAllLearnersAnswered()
-        && context.clock.nanoTime() - comparison.beganAtNanos < LEARNER_TIMEOUTS * timeoutNanos;
   }
 
   /**

@@ -90,10 +90,6 @@ final class ResumeRules {
     return latest.members();
   }
 
-  boolean haveAllLearnersAnswered() {
-    return latest.members().members().stream().allMatch(each -> all.containsKey(each.id()));
-  }
-
   boolean haveAllHostsAnswered() {
     return all.keySet().containsAll(hosts);
   }
@@ -130,8 +126,18 @@ final class ResumeRules {
     }
   }
 
-  /** Null if the replica may resume. */
-  @Nullable Objection objection() {
+  /**
+   * Null if the replica may resume.
+   *
+   * @param lacksLastWrite whether this log was opened without its broken last write
+   */
+  @Nullable Objection objection(boolean lacksLastWrite) {
+    // That write may have been committed, so only an operator may let the voters go on without it.
+    if (lacksLastWrite && leader == null && !isSuperseded()) {
+      return new Objection(
+          "no intact quorum has a leader; start all members, and recover the group if none is elected",
+          Runbook.NO_QUORUM);
+    }
     if (!latest.members().contains(own.host().id())) {
       return new Objection(
           "no configuration that it has found names this member; start the group's members, or delete this replica if it was removed");
