@@ -38,31 +38,14 @@ class PowerCutIT {
 
   private static List<String> addresses;
   private static PowerCut inACommand;
-  private static PowerCut inAConfiguration;
 
   private List<ServiceMember> members;
 
   @BeforeAll
   static void recordWrites(@TempDir Path home) throws IOException {
     addresses = ServiceMember.freeAddresses(3);
-    Path live = home.resolve("live");
-    List<ServiceMember> members = ServiceMember.cluster(live, addresses);
-    try {
-      for (ServiceMember member : members) {
-        member.start(OLD);
-        member.call("create 1");
-      }
-      members.forEach(member -> ShardService.await(member, "level 1", "" + OLD.featureLevel()));
-      for (int i = 1; i <= 5; i++) {
-        members.get(0).call("add-once 1 answered-" + i);
-      }
-      inACommand =
-          PowerCut.during(n -> "add-once 1 last-" + n, members, live, home.resolve("command"));
-      inAConfiguration =
-          PowerCut.during(n -> "set-note 1 " + n, members, live, home.resolve("configuration"));
-    } finally {
-      members.forEach(ServiceMember::kill);
-    }
+    PowerCut.Recording cuts = PowerCut.record(OLD, home, addresses);
+    inACommand = cuts.inACommand();
   }
 
   @BeforeEach
@@ -97,10 +80,7 @@ class PowerCutIT {
 
   /** Adds one command to this many, and waits until no member repairs anything. */
   private void assertServes(int commands) {
-    String receipt = members.get(0).call("add-once 1 after-" + commands);
-    assertThat(receipt).startsWith(commands + 1 + " at ");
-    members.forEach(member -> assertThat(member.call("read 1")).startsWith(commands + 1 + " "));
-    awaitOnAll("[]");
+    PowerCut.assertServes(members, commands);
   }
 
   private static void assertKeepsTheTornWrite(ServiceMember member) throws IOException {
@@ -169,20 +149,5 @@ class PowerCutIT {
     restart(OLD, OLD, OLD);
     assertServes(inACommand.answered() + 1);
     assertKeepsTheTornWrite(members.get(0));
-  }
-
-  /** The start discards such a write, and withdraws the replica, which the release understands. */
-  @Test
-  void theOldReleaseResumesAfterADiscardedConfiguration() throws IOException {
-    cutPower(inAConfiguration, TORN, TORN, TORN);
-    for (ServiceMember member : members) {
-      member.start(NEW);
-      member.kill();
-      assertKeepsTheTornWrite(member);
-    }
-    restart(OLD, OLD);
-    awaitOnAll("[STATE BLOCKED]");
-    members.get(2).start(NEW);
-    assertServes(inAConfiguration.answered());
   }
 }

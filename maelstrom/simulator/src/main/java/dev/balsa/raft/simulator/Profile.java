@@ -556,6 +556,12 @@ public record Profile(String name, String story, int members, Duration duration,
               MINUTE,
               Faults.tornChurn()),
           new Profile(
+              "corrupt-last-writes",
+              "the last writes of all old voters become corrupt while the votes move",
+              5,
+              MINUTE,
+              Faults.all(FaultKind.CORRUPT_LAST_WRITES).withRepair()),
+          new Profile(
               "useless-voters",
               "a voter runs but cannot help, and status must not count it",
               3,

@@ -25,13 +25,28 @@ record TornWriteFaults(Cluster<?> world, SeededRandom chance) {
   /** A cure writes a vote and then an entry, with a write and a sync each. */
   private static final int CURE_OPERATIONS = 6;
 
-  /** For how many election timeouts a further cut waits for a joint configuration. */
+  /** For how many election timeouts a further cut waits for a configuration. */
   private static final int JOINT_TIMEOUTS = 20;
 
   void begin() {
     cutInNextSync();
     if (chance.oneIn(2)) {
       cutInNextJointChange(world.scheduler().now() + world.timeouts(JOINT_TIMEOUTS));
+    } else if (chance.oneIn(2)) {
+      cutBetweenSyncs();
+    }
+  }
+
+  /** Each member that soon stores a configuration loses power once the write's body is synced. */
+  private void cutBetweenSyncs() {
+    long deadline = world.scheduler().now() + world.timeouts(JOINT_TIMEOUTS);
+    for (Machine member : world.members()) {
+      member
+          .disk()
+          .betweenSyncs()
+          .arm(
+              chance.oneIn(2) ? Operation.WRITE : Operation.FORCE,
+              () -> world.isOpen() && world.scheduler().now() < deadline);
     }
   }
 
