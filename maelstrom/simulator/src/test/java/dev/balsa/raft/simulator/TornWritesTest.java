@@ -75,6 +75,19 @@ class TornWritesTest {
   }
 
   @Test
+  void thePowerFailsBetweenTheTwoSyncsOfAConfiguration() {
+    reach(oneGroup(3, Profile.named("torn-churn").faults()), Situation.CUT_BETWEEN_SYNCS);
+  }
+
+  @Test
+  void oldVotersWhoseLastWritesAreCorruptDropNoCommittedCommand() {
+    Faults faults = Profile.named("corrupt-last-writes").faults();
+    reach(
+        seed -> BuiltIn.PLAIN.simulation().members(5).faults(faults).duration(Duration.ofMinutes(1)).firstSeed(seed).seeds(1).check(),
+        Situation.LAST_WRITES_CORRUPT);
+  }
+
+  @Test
   void aTornEntryIsDroppedWithShards() {
     reach(
         seed ->

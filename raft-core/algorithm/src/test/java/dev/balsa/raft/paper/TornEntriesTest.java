@@ -9,10 +9,12 @@ import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.RepairResponse;
 import dev.balsa.raft.message.RequestVote;
 import dev.balsa.raft.message.RequestVoteResponse;
+import dev.balsa.raft.message.Route;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.MembershipCodec;
@@ -219,6 +221,35 @@ class TornEntriesTest {
     }
     assertNeedsEachOf(TestNode.voters(1, 2), 2, 3);
     assertNeedsEachOf(TestNode.voters(1, 2, 3, 4), 2, 3, 4);
+  }
+
+  @Test
+  void section6_aVoterRefusesACandidateThatWouldNotAskTheVotersOfItsSuffix() {
+    Membership moved = TestNode.voters(1, 4, 5);
+    TestNode voter =
+        TestNode.member(1, 3)
+            .hardState(2, 0, 1)
+            .entries(
+                TestNode.entry(1, 1),
+                TestNode.entry(2, 2),
+                TestNode.entry(2, 3),
+                Entry.of(LAST, EntryType.CONFIGURATION, MembershipCodec.encode(moved)))
+            .start();
+    assertThat(grants(tear(voter), false, BEFORE, TORN)).isFalse();
+    assertThat(grants(voter, false, BEFORE, LAST)).isTrue();
+  }
+
+  /** Its directory is the one that the group relies on, so it has never acknowledged an entry. */
+  @Test
+  void aVoterWithAnEmptyLogAgreesUnlessItReplacesALostDirectory() {
+    assertThat(grantsDrop(TestNode.member(1, 3).start())).isTrue();
+
+    TestNode replacement = TestNode.member(1, 3).start();
+    replacement.raw().startAsReplacement(false);
+    MemberId lost = new MemberId(1, replacement.status().self().incarnation() + 1);
+    Route route = new Route(replacement.peer(2).route().from(), lost);
+    replacement.receive(new RequestVote(route, 3, false, BEFORE, EntryId.ZERO, false, LAST));
+    assertThat(replacement.takeSent(RequestVoteResponse.class)).isEmpty();
   }
 
   private static void assertNeedsEachOf(Membership dropped, long... voters) {

@@ -39,13 +39,23 @@ import org.slf4j.LoggerFactory;
 public final class TornWrite {
   private static final Logger LOG = LoggerFactory.getLogger(TornWrite.class);
 
+  /** What the trailer's sector shows about the write. */
+  enum Trailer {
+    /** It lacks the copy of the batch's records that it was written with. */
+    INCOMPLETE,
+    /** It repeats the records, which name no configuration, so one sync served both. */
+    WRITTEN_WITH_BODY,
+    /** The batch would not survive tearing, so its body was synced first. */
+    WRITTEN_LAST
+  }
+
   private final WalConfig config;
   private final Path segment;
   private final int sectorBytes;
   private final long offset;
   private final ByteBuffer bytes;
   private final Path file;
-  private final boolean survivesTearing;
+  private final Trailer trailer;
   private boolean isRecent;
 
   private TornWrite(
@@ -54,8 +64,8 @@ public final class TornWrite {
       SegmentHeader header,
       long offset,
       ByteBuffer bytes,
-      boolean survivesTearing) {
-    this.survivesTearing = survivesTearing;
+      Trailer trailer) {
+    this.trailer = trailer;
     this.config = config;
     this.segment = segment;
     this.sectorBytes = header.sectorBytes();
@@ -110,7 +120,7 @@ public final class TornWrite {
       WalConfig config, Path segment, SegmentHeader header, SegmentScanner scanner, long offset)
       throws IOException {
     ByteBuffer bytes = scanner.brokenBeforeTrailer(offset);
-    return bytes == null ? null : new TornWrite(config, segment, header, offset, bytes, scanner.survivesTearing(offset, bytes));
+    return bytes == null ? null : new TornWrite(config, segment, header, offset, bytes, scanner.trailerOf(offset, bytes));
   }
 
   /** Whether the end file shows that the batch was written shortly before a crash. */
@@ -124,7 +134,15 @@ public final class TornWrite {
    * releases did not do that, but no format says which release wrote a batch.
    */
   public boolean isInDoubt() {
-    return isRecent && survivesTearing;
+    return isRecent && trailer == Trailer.WRITTEN_WITH_BODY;
+  }
+
+  /**
+   * Whether the crash has also cut the trailer's sector short, as a disk with smaller sectors can.
+   * No single fault breaks both, so the batch is as unfinished as one that has no trailer at all.
+   */
+  public boolean isUnfinished() {
+    return isRecent && trailer == Trailer.INCOMPLETE;
   }
 
   /** Whether the part that the scanner has just read at this offset was kept as being in doubt. */
@@ -132,7 +150,7 @@ public final class TornWrite {
       WalConfig config, Path segment, SegmentHeader header, SegmentScanner scanner, long offset)
       throws IOException {
     TornWrite write = read(config, segment, header, scanner, offset);
-    return write != null && write.survivesTearing && config.fileSystem().exists(write.file);
+    return write != null && write.trailer != Trailer.WRITTEN_LAST && config.fileSystem().exists(write.file);
   }
 
   /** The file that {@link #keep} writes. */
@@ -185,11 +203,18 @@ public final class TornWrite {
    * the batch either as it was, or cut short like any other.
    */
   public void discardIn(FileSystem files) throws IOException {
-    int trailer = bytes.limit() - sectorBytes;
+    removeTrailerIn(files);
+    zero(files, offset, bytes.limit() - sectorBytes);
+  }
+
+  /** Zeroes the trailer, which leaves a batch that a start removes as cut short. */
+  public void removeTrailerIn(FileSystem files) throws IOException {
+    zero(files, offset + bytes.limit() - sectorBytes, sectorBytes);
+  }
+
+  private void zero(FileSystem files, long from, int length) throws IOException {
     try (StorageFile opened = files.open(segment)) {
-      opened.writeFully(ByteBuffer.allocate(sectorBytes), offset + trailer);
-      opened.force();
-      opened.writeFully(ByteBuffer.allocate(trailer), offset);
+      opened.writeFully(ByteBuffer.allocate(length), from);
       opened.force();
     }
   }

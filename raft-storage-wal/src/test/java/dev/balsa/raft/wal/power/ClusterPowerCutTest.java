@@ -8,10 +8,12 @@ import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.NodeState;
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.node.RepairStatus.Phase;
 import dev.balsa.raft.node.Tally;
 import dev.balsa.raft.wal.power.PoweredCluster.Machine;
+import dev.balsa.raft.wal.sim.SimulatedFileSystem;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -72,14 +74,10 @@ class ClusterPowerCutTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "command, F", "command, FFF", "command, FFN", "command, NFF", "command, FF", "command, FFFNN",
-    "many, R", "many, RRR", "many, RRN", "many, RFN", "many, FFR", "many, FF",
-    "configuration, F", "configuration, FFF", "configuration, FFN"
-  })
-  void servesEveryAnsweredCommandIfNoMemberHasTheWriteIntact(String kind, String layout) {
+  @ValueSource(strings = {"F", "FFF", "FFN", "NFF", "FF", "FFFNN"})
+  void servesEveryAnsweredCommandIfNoMemberHasTheWriteIntact(String layout) {
     cluster = new PoweredCluster(layout.length(), 0);
-    cluster.cutDuring(layout, write(kind));
+    cluster.cutDuring(layout, this::command);
     cluster.startAll();
     cluster.awaitService();
 
@@ -93,14 +91,85 @@ class ClusterPowerCutTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"command, FFA, 1", "command, AFF, 1", "many, RRA, 200", "many, RFA, 200"})
-  void oneIntactCopyKeepsTheWrite(String kind, String layout, int commands) {
-    cluster = new PoweredCluster(3, 0);
+  @CsvSource({"many, F", "many, FFF", "many, RFN", "configuration, F", "configuration, FFF"})
+  void aCutBeforeTheFirstOfTwoSyncsLeavesNothingInDoubt(String kind, String layout) {
+    cluster = new PoweredCluster(layout.length(), 0);
     cluster.cutDuring(layout, write(kind));
     cluster.startAll();
     cluster.awaitService();
 
-    assertThat(state()).hasSize(cluster.answered.size() + commands);
+    assertThat(state()).isEqualTo(cluster.answered);
+    assertNoAlarm();
+    assertThat(cluster.member(1).files()).noneMatch(name -> name.endsWith(".torn"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"many, RRR", "many, RRN", "many, RR", "configuration, FFF", "configuration, NFF"})
+  void anEarlierReleasesTornWriteOnAQuorumKeepsTheLogsUntilARecovery(String kind, String layout) {
+    cluster = new PoweredCluster(layout.length(), 0);
+    cluster.cutDuring(layout, true, write(kind));
+    for (int start = 0; start < 2; start++) {
+      cluster.running().forEach(Machine::cut);
+      cluster.startAll();
+      cluster.tick(40 * TIMEOUT);
+      assertThat(cluster.hasLeader()).isFalse();
+    }
+    assertThat(repair(cluster.member(2)).phase()).isEqualTo(Phase.BLOCKED);
+    assertThat(repair(cluster.member(2)).description()).contains("balsa-admin recover");
+
+    RaftHost host = cluster.member(1).host;
+    cluster.await(host.planRecovery(1, 0).thenCompose(host::recover));
+    cluster.awaitService();
+    assertThat(state()).isEqualTo(cluster.answered);
+    for (Machine member : cluster.all()) {
+      assertThat(member.files()).noneMatch(name -> name.startsWith("lost-"));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 8})
+  void anIntactQuorumRepairsAnEarlierReleasesTornWrite(int featureLevel) {
+    cluster = new PoweredCluster(3, 0, featureLevel);
+    cluster.cutDuring("ARA", true, this::manyCommands);
+    Machine torn = cluster.member(2);
+    torn.start();
+    cluster.tick(10 * TIMEOUT);
+    assertThat(torn.files()).noneMatch(name -> name.startsWith("lost-"));
+
+    cluster.startAll();
+    cluster.tickUntil(() -> torn.node.state() == NodeState.FAILED);
+    torn.cut();
+    torn.start();
+    cluster.awaitService();
+    assertThat(state()).hasSize(cluster.answered.size() + 200);
+  }
+
+  /** The empty directory cannot show that its predecessor never acknowledged the command. */
+  @Test
+  void aVoterThatHasLostItsDirectoryBlocksTheDropUntilItHasItBack() {
+    cluster = new PoweredCluster(3, 0);
+    cluster.cutDuring("FFA", this::command);
+    SimulatedFileSystem own = cluster.member(3).disk;
+    cluster.member(3).cut(new SimulatedFileSystem());
+    cluster.startAll();
+    cluster.tick(40 * TIMEOUT);
+    assertThat(cluster.hasLeader()).isFalse();
+
+    cluster.member(3).cut(own);
+    cluster.startAll();
+    cluster.awaitService();
+    assertThat(state()).contains(IN_DOUBT);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"FFA", "AFF"})
+  void oneIntactCopyKeepsTheWrite(String layout) {
+    cluster = new PoweredCluster(3, 0);
+    cluster.cutDuring(layout, this::command);
+    cluster.startAll();
+    cluster.awaitService();
+
+    assertThat(state()).hasSize(cluster.answered.size() + 1);
     assertNoAlarm();
   }
 
@@ -110,7 +179,7 @@ class ClusterPowerCutTest {
   void aMemberThatHadAcknowledgedTheWriteHelpsNoOneToOverwriteIt(String kind, char layout) {
     cluster = new PoweredCluster(3, 0);
     cluster.member(3).cut();
-    LastWrite acknowledged = new LastWrite(cluster.member(2).disk);
+    LastWrite acknowledged = new LastWrite(cluster.member(2).disk, !kind.equals("command"));
     long before = cluster.member(1).node.status().hardState().commit();
     write(kind).run();
     cluster.tick(1);
@@ -133,9 +202,15 @@ class ClusterPowerCutTest {
     }
     assertThat(repair(cluster.member(2)).phase()).isEqualTo(Phase.BLOCKED);
     assertThat(repair(cluster.member(2)).description())
-        .containsAnyOf("voters that do not answer: [1]", "needs the logs of members [1]");
+        .containsAnyOf("voters that do not answer: [1]", "start the other members");
 
     cluster.startAll();
+    if (!kind.equals("command")) {
+      // The intact quorum confirms that member 2 may replace its log, which takes a restart.
+      cluster.tickUntil(() -> cluster.member(2).node.state() == NodeState.FAILED);
+      cluster.member(2).cut();
+      cluster.startAll();
+    }
     cluster.awaitService();
     assertThat(state()).startsWith(applied.toArray(String[]::new));
     assertThat(cluster.leader().node.status().membership().member(1).priority())
@@ -158,9 +233,9 @@ class ClusterPowerCutTest {
   }
 
   @Test
-  void realCorruptionAfterADiscardRaisesTheAlarm() {
+  void realCorruptionAfterADropRaisesTheAlarm() {
     cluster = new PoweredCluster(3, 0);
-    cluster.cutDuring("RRR", this::manyCommands);
+    cluster.cutDuring("FFF", this::command);
     cluster.startAll();
     cluster.awaitService();
     assertNoAlarm();
@@ -235,34 +310,6 @@ class ClusterPowerCutTest {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void votersThatHaveDiscardedTheWriteWaitForALearnerToo(boolean returns) {
-    cluster = new PoweredCluster(3, 1);
-    List<Machine> voters = cluster.all().subList(0, 3);
-    List<LastWrite> writes = voters.stream().map(each -> new LastWrite(each.disk)).toList();
-    manyCommands();
-    cluster.tick(2);
-    command();
-    cluster.tick(2);
-    cluster.member(4).cut();
-    voters.forEach(each -> each.cut(writes.get((int) each.id - 1).storing('R')));
-    voters.forEach(Machine::start);
-    cluster.tick(28 * TIMEOUT);
-    assertThat(cluster.hasLeader()).isFalse();
-
-    if (returns) {
-      cluster.startAll();
-      cluster.tick(20 * TIMEOUT);
-      assertThat(cluster.hasLeader()).isFalse();
-      assertThat(repair(cluster.member(1)).description())
-          .contains("the log of member 4 has the committed entry");
-    } else {
-      cluster.awaitService();
-      assertThat(state()).isEqualTo(cluster.answered);
-    }
-  }
-
-  @ParameterizedTest
   @CsvSource({"FFFF, false", "FFNN, false", "FFAN, true", "FFNA, true"})
   void inAJointConfigurationTheOldAndTheNewVotersAllCount(String layout, boolean isKept) {
     cluster = new PoweredCluster(3, 1);
@@ -280,38 +327,43 @@ class ClusterPowerCutTest {
     assertThat(state().contains(IN_DOUBT)).isEqualTo(isKept);
   }
 
-  /** The write holds the command, and then the removal of member 3. */
-  @ParameterizedTest
-  @CsvSource({"FFN, false", "FFA, true"})
-  void aVoterThatTheSuffixRemovesIsStillAsked(String layout, boolean isKept) {
-    cluster = new PoweredCluster(3, 0);
-    cluster.cutDuring(
-        layout,
-        () -> {
-          command();
-          var unused =
-              cluster.member(1).node.forceMembershipChange(MembershipChange.none().remove(3));
-        });
-    cluster.member(1).start();
-    cluster.member(2).start();
-    assertThat(cluster.member(1).node.status().membership().voters().toArray())
-        .containsExactly(1, 2);
-    cluster.tick(10 * TIMEOUT);
+  /** A and B have a command and the joint configuration in their last write, and C the command. */
+  @Test
+  void oldVotersDropNoCommandThatTheNewVotersHave() {
+    cluster = new PoweredCluster(3, 2);
+    cluster.network.cut(1, 2);
+    cluster.member(1).isDiskHeld = true;
+    LastWrite commandOnly = new LastWrite(cluster.member(3).disk);
+    command();
+    cluster.tick(1);
+    cluster.member(3).cut(commandOnly.storing('F'));
+    List<LastWrite> both = List.of(new LastWrite(cluster.member(1).disk, true), new LastWrite(cluster.member(2).disk, true));
+    var unused =
+        cluster.member(1).node.forceMembershipChange(MembershipChange.none().promote(4).promote(5).remove(2).remove(3));
+    cluster.tick(1);
+    cluster.member(1).isDiskHeld = false;
+    cluster.network.healAll();
+    cluster.tickUntil(() -> state().contains(IN_DOUBT));
+    cluster.tick(1);
+    cluster.member(1).cut(both.get(0).storing('F'));
+    cluster.member(2).cut(both.get(1).storing('F'));
+    cluster.member(4).cut();
+    cluster.member(5).cut();
+
+    cluster.all().subList(0, 3).forEach(Machine::start);
+    assertThat(cluster.member(2).node.status().membership().isJoint()).isTrue();
+    cluster.tick(40 * TIMEOUT);
     assertThat(cluster.hasLeader()).isFalse();
-    assertThat(repair(cluster.member(1)).description()).contains("do not answer: [3]");
 
     cluster.startAll();
-    cluster.tickUntil(() -> state().size() >= cluster.answered.size());
-    assertThat(state().contains(IN_DOUBT)).isEqualTo(isKept);
-    assertThat(cluster.leader().node.status().membership().isVoter(3)).isEqualTo(!isKept);
+    assertThat(state()).contains(IN_DOUBT);
   }
 
-  @ParameterizedTest
-  @CsvSource({"command, FFNF", "many, RFNR"})
-  void aSecondCutDuringAnyWriteOfTheCureIsSurvived(String kind, String layout) {
+  @Test
+  void aSecondCutDuringAnyWriteOfTheCureIsSurvived() {
     for (int skipped = 0; skipped < 6; skipped++) {
       cluster = new PoweredCluster(3, 1);
-      cluster.cutDuring(layout, write(kind));
+      cluster.cutDuring("FFNF", this::command);
       cluster.startAll();
       List<LastWrite> writes = List.of();
       for (int write = 0; write <= skipped; write++) {
@@ -371,14 +423,5 @@ class ClusterPowerCutTest {
     cluster.network.healAll();
     cluster.awaitService();
     assertThat(state()).contains(IN_DOUBT);
-  }
-
-  @Test
-  void belowFeatureLevel3ADiscardedWriteStillCostsTheLog() {
-    cluster = new PoweredCluster(3, 0, 2);
-    cluster.cutDuring("ARA", this::manyCommands);
-    cluster.startAll();
-    cluster.awaitService();
-    assertThat(cluster.member(2).files()).anyMatch(name -> name.startsWith("lost-"));
   }
 }

@@ -11,12 +11,23 @@ import java.util.function.IntPredicate;
 /** Copies a disk just before the next sync of its log, so that a test can cut the power there. */
 final class LastWrite {
   private SimulatedFileSystem unsynced;
+  private boolean skipsSync;
 
   LastWrite(SimulatedFileSystem disk) {
+    this(disk, false);
+  }
+
+  /**
+   * @param isOfEarlierRelease for a write with two syncs: leaves out the first, as preview 14 did
+   */
+  LastWrite(SimulatedFileSystem disk, boolean isOfEarlierRelease) {
+    skipsSync = isOfEarlierRelease;
     disk.observe(
         (operation, path, count) -> {
           if (unsynced == null && operation == Operation.FORCE && isSegment(path)) {
-            unsynced = disk.copy();
+            disk.ignoreSyncs(skipsSync);
+            unsynced = skipsSync ? null : disk.copy();
+            skipsSync = false;
           }
         });
   }
@@ -29,7 +40,7 @@ final class LastWrite {
     return unsynced != null;
   }
 
-  /** The write's sectors; the last one is its trailer. */
+  /** The write's sectors; the last one is its trailer, unless that has a sync of its own. */
   int sectors() {
     return changes().size();
   }
@@ -47,6 +58,14 @@ final class LastWrite {
             sectors.contains(change) && isStored.test(sectors.indexOf(change))
                 ? change.bytes()
                 : 0);
+    return disk;
+  }
+
+  /** The disk after a power cut that stores only the first bytes of the trailer's sector. */
+  SimulatedFileSystem storingOfTrailer(int bytes) {
+    UnsyncedChange trailer = changes().get(sectors() - 1);
+    SimulatedFileSystem disk = unsynced.copy();
+    disk.crash(change -> change.equals(trailer) ? bytes : 0);
     return disk;
   }
 

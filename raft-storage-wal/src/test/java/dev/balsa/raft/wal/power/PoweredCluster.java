@@ -169,7 +169,12 @@ final class PoweredCluster {
    * letter of {@link LastWrite#storing(char)} for each member, from member 1 on.
    */
   void cutDuring(String layout, Runnable action) {
-    List<LastWrite> writes = all().stream().map(each -> new LastWrite(each.disk)).toList();
+    cutDuring(layout, false, action);
+  }
+
+  /** The same; see {@link LastWrite} for the write of an earlier release. */
+  void cutDuring(String layout, boolean isOfEarlierRelease, Runnable action) {
+    List<LastWrite> writes = all().stream().map(each -> new LastWrite(each.disk, isOfEarlierRelease)).toList();
     action.run();
     tick(1);
     for (int i = 0; i < writes.size(); i++) {

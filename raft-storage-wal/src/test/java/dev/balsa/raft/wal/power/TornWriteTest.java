@@ -19,6 +19,7 @@ import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.LogEngine.Submission;
 import dev.balsa.raft.spi.StateLostException;
 import dev.balsa.raft.wal.LogInspector;
+import dev.balsa.raft.wal.OfflineRecovery;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.raft.wal.WalException;
@@ -39,7 +40,9 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a start makes of a last write whose trailer is stored, and an earlier sector is not. */
 class TornWriteTest {
@@ -59,21 +62,19 @@ class TornWriteTest {
     A_VOTE(new Persist(null, List.of(), VOTE, null, true)),
     TRUNCATION(new Persist(null, commands(2, 2, 3, 600), VOTE, null, true)),
     LONG_RECORDS(new Persist(null, commands(1, 3, 130, 5), null, null, true)),
-    CONFIGURATION(
-        new Persist(
-            null,
-            List.of(
-                Entry.of(
-                    new EntryId(1, 3), EntryType.CONFIGURATION, MembershipCodec.encode(THREE))),
-            null,
-            null,
-            true));
+    CONFIGURATION(new Persist(null, List.of(configuration(3)), null, null, true)),
+    COMMAND_AND_CONFIGURATION(
+        new Persist(null, List.of(commands(1, 3, 3, 900).get(0), configuration(4)), null, null, true));
 
     @SuppressWarnings("ImmutableEnumChecker") // No test changes it.
     final Persist persist;
 
     Kind(Persist persist) {
       this.persist = persist;
+    }
+
+    boolean syncsTwice() {
+      return this == LONG_RECORDS || this == CONFIGURATION || this == COMMAND_AND_CONFIGURATION;
     }
   }
 
@@ -86,6 +87,10 @@ class TornWriteTest {
     return LongStream.rangeClosed(first, last)
         .mapToObj(index -> Entry.of(new EntryId(term, index), EntryType.NORMAL, data))
         .toList();
+  }
+
+  private static Entry configuration(long index) {
+    return Entry.of(new EntryId(1, index), EntryType.CONFIGURATION, MembershipCodec.encode(THREE));
   }
 
   private static WalConfig config(SimulatedFileSystem disk) {
@@ -109,17 +114,22 @@ class TornWriteTest {
     write(log, SHARED, new Persist(null, entries, null, null, true));
   }
 
+  /** A kind that takes two syncs is written with one, as by preview 14. */
   private LastWrite lastWrite(Kind kind, long... groups) throws IOException {
-    running = Wal.openOrFormat(config(live).withRepair(true), 7, 1, new Random(1));
+    prepare(true, groups);
+    LastWrite write = new LastWrite(live, kind.syncsTwice());
+    write(running, groups[0], kind.persist);
+    return write;
+  }
+
+  private void prepare(boolean repairs, long... groups) throws IOException {
+    running = Wal.openOrFormat(config(live).withRepair(repairs), 7, 1, new Random(1));
     for (long group : groups) {
       Membership alone = Membership.bootstrap(List.of(Member.of(1, "a")));
       running.bootstrap(group, SnapshotMetadata.bootstrap(group == SHARED ? THREE : alone));
       write(running, group, new Persist(null, commands(1, 1, 2, 10), SYNCED, null, true));
     }
     running.recordDurableEnd();
-    LastWrite write = new LastWrite(live);
-    write(running, groups[0], kind.persist);
-    return write;
   }
 
   /** Of the commands 3 to 5, only 4 is corrupt. */
@@ -137,13 +147,18 @@ class TornWriteTest {
     disk.flipBit(file, 8L * text.lastIndexOf("xxxxxxxx"));
   }
 
-  /** Each record counts and each broken command is torn, or the member is kept from voting. */
+  /** Each record counts and each broken command is marked, or the member is kept from voting. */
   private static void assertSafe(LogEngine log, Kind kind, boolean hasTrailer) throws IOException {
     assertThat(log.directoryState().isReplacement()).isFalse();
     assertThat(log.read(SHARED, new IndexRange(1, 1), 100)).isEqualTo(commands(1, 1, 1, 10));
-    assertThat(log.corruptEntries(SHARED)).isEqualTo(log.tornEntries(SHARED));
-    assertThat(log.directoryState().withdrawnGroups()).isSubsetOf(SHARED);
-    if (hasTrailer && log.directoryState().withdrawnGroups().isEmpty()) {
+    assertThat(log.tornEntries(SHARED)).isEqualTo(kind.syncsTwice() ? List.of() : log.corruptEntries(SHARED));
+    boolean isRefused = log.directoryState().refusal() != null;
+    assertThat(log.directoryState().lacksLastWrite()).isEqualTo(isRefused);
+    if (!kind.syncsTwice()) {
+      assertThat(isRefused).isFalse();
+      assertThat(log.drainFindings()).isEmpty();
+    }
+    if (hasTrailer && !isRefused) {
       List<Entry> entries = kind.persist.entries();
       assertThat(log.recover(SHARED).lastIndex())
           .isEqualTo(entries.isEmpty() ? 2 : entries.get(entries.size() - 1).index());
@@ -165,7 +180,6 @@ class TornWriteTest {
       SimulatedFileSystem disk = write.storing(sector -> (stored >> sector & 1) == 1);
       LogEngine log = start(disk.copy());
       assertSafe(log, kind, hasTrailer);
-      assertThat(log.drainFindings()).isEmpty();
       for (int step = 1; hasTrailer && step > 0; step++) {
         SimulatedFileSystem again = disk.copy();
         int[] left = {step};
@@ -187,7 +201,6 @@ class TornWriteTest {
           log = restart(again);
           log.scrub(Long.MAX_VALUE);
           assertSafe(log, kind, true);
-          assertThat(log.drainFindings()).isEmpty();
         }
       }
     }
@@ -278,7 +291,7 @@ class TornWriteTest {
   @Test
   void aDiscardNeverPutsTheWriteBeforeItInDoubt() throws IOException {
     lastWrite(Kind.COMMANDS, ALONE);
-    LastWrite next = new LastWrite(live);
+    LastWrite next = new LastWrite(live, true);
     write(running, ALONE, new Persist(null, commands(1, 6, 130, 5), null, null, true));
     SimulatedFileSystem disk = next.storing(sector -> sector == next.sectors() - 1);
     Path segment = files(disk, ".wal").get(0);
@@ -324,65 +337,118 @@ class TornWriteTest {
     assertThat(log.tornEntries(SHARED)).containsExactly(new EntryId(1, 4), new EntryId(1, 5));
   }
 
-  @Test
-  void aWriteWhoseBytesCannotBeKeptIsCorrupt() throws IOException {
-    SimulatedFileSystem disk = entry4Torn();
+  @ParameterizedTest
+  @EnumSource(names = {"COMMANDS", "LONG_RECORDS"})
+  void aStartThatCannotKeepTheWriteStopsUntilItHasTheSpaceThatItNames(Kind kind) throws IOException {
+    LastWrite write = lastWrite(kind, SHARED);
+    SimulatedFileSystem disk = write.storing(kind.syncsTwice() ? 'R' : 'F');
+    files(disk, ".tmp").forEach(disk::remove);
+    disk.limitCapacity(disk.usedBytes() + SECTOR);
+    long neededBytes = write.sectors() * SECTOR + config(disk).segmentBytes();
+    for (int start = 0; start < 2; start++) {
+      assertThatThrownBy(() -> start(disk))
+          .hasMessageContaining("needs " + neededBytes + " free bytes")
+          .hasMessageContaining("the disk has " + SECTOR + ". Free disk space");
+    }
+
+    disk.limitCapacity(disk.usedBytes() + neededBytes);
+    LogEngine log = start(disk);
+    assertSafe(log, kind, true);
+    assertThat(files(disk, ".torn")).hasSize(1);
+  }
+
+  /** Copies the disk before each sync of a segment. */
+  private static List<SimulatedFileSystem> beforeEachSync(SimulatedFileSystem disk) {
+    List<SimulatedFileSystem> copies = new ArrayList<>();
     disk.observe(
         (operation, path, count) -> {
-          if (operation == Operation.WRITE && path.toString().endsWith(".torn")) {
-            throw new IOException("No space left on device");
+          if (operation == Operation.FORCE && path.toString().endsWith(".wal")) {
+            copies.add(disk.copy());
           }
         });
-    assertOnlyCorrupt(start(disk), 4);
+    return copies;
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void onlyAWriteThatWouldNotSurviveTearingTakesASecondSync(Kind kind) throws IOException {
+    prepare(false, SHARED);
+    List<SimulatedFileSystem> syncs = beforeEachSync(live);
+    write(running, SHARED, kind.persist);
+    assertThat(syncs).hasSize(kind.syncsTwice() ? 2 : 1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"LONG_RECORDS, true", "LONG_RECORDS, false", "CONFIGURATION, true", "CONFIGURATION, false"})
+  void theTrailerOfSuchAWriteNeverReachesTheDiskFirst(Kind kind, boolean repairs) throws IOException {
+    prepare(repairs, SHARED);
+    List<SimulatedFileSystem> cuts = beforeEachSync(live);
+    write(running, SHARED, kind.persist);
+    // A process that is killed before the first sync leaves the body in the cache, for a start.
+    SimulatedFileSystem killed = cuts.get(0).copy();
+    List<SimulatedFileSystem> duringStart = beforeEachSync(killed);
+    start(killed);
+    cuts.addAll(duringStart);
+
+    for (SimulatedFileSystem disk : cuts) {
+      int last = disk.unsynced().size() - 1;
+      disk.crash(change -> change.number() == last ? change.bytes() : 0);
+      LogEngine log = start(disk);
+      assertThat(log.directoryState().refusal()).isNull();
+      assertThat(log.corruptEntries(SHARED)).isEmpty();
+      assertSafe(log, kind, false);
+    }
   }
 
   @Test
-  void onlyAHostOrASoleMemberDiscardsAWriteThatCannotBeMarked() throws IOException {
+  void aWriteWhoseTrailerIsCutShortTooWasNeverDurable() throws IOException {
+    SimulatedFileSystem disk = lastWrite(Kind.TRUNCATION, SHARED).storingOfTrailer(70);
+    LogEngine log = start(disk);
+    assertSafe(log, Kind.TRUNCATION, false);
+    assertThat(log.recover(SHARED).hardState()).isEqualTo(SYNCED);
+    assertThat(log.read(SHARED, new IndexRange(1, 2), 100)).isEqualTo(commands(1, 1, 2, 10));
+  }
+
+  @Test
+  void aBrokenCommandBesideAConfigurationIsCorrupt() throws IOException {
+    SimulatedFileSystem disk = lastWrite(Kind.COMMAND_AND_CONFIGURATION, SHARED).storing('F');
+    assertOnlyCorrupt(start(disk), 3);
+    assertThat(files(disk, ".torn")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aLogWhoseLastWriteCannotStayIsKeptInPlaceAndRefused(boolean hasEndFile) throws IOException {
     SimulatedFileSystem disk = lastWrite(Kind.LONG_RECORDS, SHARED, ALONE).storing('R');
+    if (!hasEndFile) {
+      disk.remove(LOG.resolve(DurableEnd.NAME));
+    }
     assertThatThrownBy(() -> Wal.open(config(disk).withRepair(true).withDiscardTornWrite(true)))
         .isInstanceOf(StateLostException.class);
+    assertThat(Wal.in(config(disk), new Random(2)).withRepair().peek().isUnused()).isFalse();
 
-    LogEngine log = start(disk);
-    assertThat(log.directoryState().withdrawnGroups()).containsExactly(SHARED);
-    assertThat(log.recover(SHARED).lastIndex()).isEqualTo(2);
-    assertThat(log.tornWritesDropped()).isOne();
+    for (int start = 0; start < 2; start++) {
+      LogEngine log = restart(disk);
+      assertThat(log.directoryState().needsProof()).isTrue();
+      assertThat(log.directoryState().lacksLastWrite()).isTrue();
+      assertThat(log.directoryState().finding()).contains("balsa-admin recover");
+      assertThat(log.recover(SHARED).lastIndex()).isEqualTo(2);
+    }
+    assertThat(files(disk, ".old")).isEmpty();
+    assertThat(files(disk, ".torn")).hasSize(1);
   }
 
   @Test
-  void aMemberIsNotAloneUntilTheRemovalOfTheOthersIsCommitted() throws IOException {
-    lastWrite(Kind.A_VOTE, SHARED);
-    byte[] alone = MembershipCodec.encode(Membership.bootstrap(List.of(Member.of(1, "a"))));
-    append(running, List.of(Entry.of(new EntryId(2, 3), EntryType.CONFIGURATION, alone)));
-    LastWrite write = new LastWrite(live);
-    append(running, commands(2, 4, 130, 5));
-    SimulatedFileSystem disk = write.storing('R');
-
-    start(disk).close();
-    assertThat(new LogInspector(config(disk)).forecastRepair().details())
-        .containsExactly("group 1: the end of its log, which this replica may have lost");
-    assertThat(start(disk).directoryState().withdrawnGroups()).containsExactly(SHARED);
-  }
-
-  @Test
-  void aWriteIsNotDiscardedBeforeItsBytesAreKept() throws IOException {
-    SimulatedFileSystem disk = lastWrite(Kind.LONG_RECORDS, SHARED).storing('R');
-    disk.observe(
-        (operation, path, count) -> {
-          if (operation == Operation.WRITE && path.toString().endsWith(".torn")) {
-            throw new IOException("No space left on device");
-          }
-        });
-    assertThatThrownBy(() -> start(disk)).hasMessageContaining(".torn. Free disk space");
-    disk.observe(null);
-    assertThat(start(disk).tornWritesDropped()).isOne();
-  }
-
-  @Test
-  void aSoleMemberDiscardsItWithAPlainOpen() throws IOException {
+  void aSoleMemberChangesNothingAndNamesTheCommandThatKeepsTheEarlierWrites() throws IOException {
     SimulatedFileSystem disk = lastWrite(Kind.LONG_RECORDS, ALONE).storing('R');
-    Wal log = Wal.open(config(disk).withRepair(true));
-    assertThat(log.recover(ALONE).lastIndex()).isEqualTo(2);
-    assertThat(log.directoryState().withdrawnGroups()).isEmpty();
+    Path segment = files(disk, ".wal").get(0);
+    byte[] before = disk.bytes(segment);
+    assertThatThrownBy(() -> start(disk))
+        .hasMessageContaining("wal force-membership DIR --accept-data-loss");
+    assertThat(disk.bytes(segment)).isEqualTo(before);
+
+    OfflineRecovery.of(config(disk)).withDataLossAccepted(true).forceMembership();
+    assertThat(start(disk).read(ALONE, new IndexRange(1, 2), 100)).isEqualTo(commands(1, 1, 2, 10));
   }
 
   @Test
@@ -419,13 +485,13 @@ class TornWriteTest {
         lastWrite(kind, SHARED).storing(kind == Kind.LONG_RECORDS ? 'R' : 'F');
     List<Path> before = new ArrayList<>(disk.files());
     RepairForecast forecast = new LogInspector(config(disk)).forecastRepair();
-    assertThat(forecast.outcome()).isEqualTo(RepairForecast.Outcome.OPENS);
-    assertThat(forecast.tornWrite())
-        .contains(
+    assertThat(forecast.outcome() + ": " + forecast.tornWrite() + forecast.details())
+        .matches(
             switch (kind) {
-              case COMMANDS, TRUNCATION -> "dropped if no voter has an intact copy";
-              case A_VOTE -> "nothing in it is missing";
-              case LONG_RECORDS, CONFIGURATION -> "it is discarded, and the member votes again";
+              case COMMANDS, TRUNCATION -> "OPENS.*dropped if no voter has an intact copy.*";
+              case A_VOTE -> "OPENS.*nothing in it is missing.*";
+              case LONG_RECORDS, CONFIGURATION -> "STATE_LOST.*balsa-admin recover.*";
+              case COMMAND_AND_CONFIGURATION -> "NEEDS_PEERS.*corrupt entries: 1.*";
             });
     assertThat(disk.files()).containsExactlyElementsOf(before);
   }

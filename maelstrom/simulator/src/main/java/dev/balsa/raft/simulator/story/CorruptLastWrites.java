@@ -30,6 +30,9 @@ public final class CorruptLastWrites extends Story {
   /** Short enough to act between two writes of a member. */
   private static final long LOOK_NANOS = 200_000;
 
+  /** A shorter command may also match other bytes on the disk, and is then not corrupted. */
+  private static final int MIN_COMMAND_BYTES = 16;
+
   /** Lifts what the current attempt has imposed. */
   private final List<Runnable> undo = new ArrayList<>();
 
@@ -108,7 +111,7 @@ public final class CorruptLastWrites extends Story {
     plan.demote(cast.b.id());
     plan.demote(cast.c.id());
     undo.add(cast.c.keepDown());
-    if (command == null || command.type() != EntryType.NORMAL || !carryOut(plan)) {
+    if (command == null || command.type() != EntryType.NORMAL || command.data().length < MIN_COMMAND_BYTES || !carryOut(plan)) {
       retry();
       return;
     }
