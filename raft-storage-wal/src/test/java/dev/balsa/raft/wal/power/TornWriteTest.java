@@ -406,7 +406,7 @@ class TornWriteTest {
     LogEngine log = start(disk);
     assertSafe(log, Kind.TRUNCATION, false);
     assertThat(log.recover(SHARED).hardState()).isEqualTo(SYNCED);
-    assertThat(log.read(SHARED, new IndexRange(1, 2), 100)).isEqualTo(commands(1, 1, 2, 10));
+    assertThat(log.read(SHARED, new IndexRange(1, 2), 10_000)).isEqualTo(commands(1, 1, 2, 10));
   }
 
   @Test
@@ -448,7 +448,7 @@ class TornWriteTest {
     assertThat(disk.bytes(segment)).isEqualTo(before);
 
     OfflineRecovery.of(config(disk)).withDataLossAccepted(true).forceMembership();
-    assertThat(start(disk).read(ALONE, new IndexRange(1, 2), 100)).isEqualTo(commands(1, 1, 2, 10));
+    assertThat(start(disk).read(ALONE, new IndexRange(1, 2), 10_000)).isEqualTo(commands(1, 1, 2, 10));
   }
 
   @Test

@@ -8,6 +8,7 @@ import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.peers.GroupTable;
 import dev.balsa.raft.node.peers.PeerGroup;
@@ -64,7 +65,8 @@ public final class LogCheckServer {
     MemberId asker = new MemberId(query.from(), 0);
     if (group == null ? context.storage.isDeleted(id) : group.isRemoved()) {
       send(id, query.answer(new Route(context.identity.member(), asker), Kind.LEFT));
-    } else if (group != null) {
+    } else if (group != null && !group.condition().has(Limit.SUPERSEDED)) {
+      // A superseded replica may follow the recovery's leader, whose log is not the one it has.
       Status status = group.status();
       Kind answer = check(status, query);
       Member bound = status.membership().member(query.from());
