@@ -13,7 +13,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The directories that a power cut has left under earlier releases serve every answered command. */
+/**
+ * The directories that a power cut has left under earlier releases serve every answered command.
+ */
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class TornDataIT {
   /** A group with a blocked repair must wait in that state until it is recovered. */

@@ -66,7 +66,8 @@ final class RepairRehearsal {
       }
     } catch (StateLostException e) {
       boolean isOnlyLastWrite =
-          write != null && LogOpener.identityWithout(write, rehearsal.withRepair(true), null) != null;
+          write != null
+              && LogOpener.identityWithout(write, rehearsal.withRepair(true), null) != null;
       String lost = isOnlyLastWrite ? LogReplacement.BROKEN_LAST_WRITE : e.getMessage();
       return new RepairForecast(Outcome.STATE_LOST, List.of(String.valueOf(lost)));
     } catch (WalException e) {

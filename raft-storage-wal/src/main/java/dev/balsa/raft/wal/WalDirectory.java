@@ -2,11 +2,11 @@
 package dev.balsa.raft.wal;
 
 import dev.balsa.raft.spi.LogDirectory;
-import dev.balsa.raft.wal.fs.RehearsalFileSystem;
-import dev.balsa.raft.wal.segment.StateFile;
 import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.StateLostException;
+import dev.balsa.raft.wal.fs.RehearsalFileSystem;
 import dev.balsa.raft.wal.recovery.TornWrite;
+import dev.balsa.raft.wal.segment.StateFile;
 import java.io.IOException;
 import java.util.random.RandomGenerator;
 

@@ -83,7 +83,15 @@ class TornWritesTest {
   void oldVotersWhoseLastWritesAreCorruptDropNoCommittedCommand() {
     Faults faults = Profile.named("corrupt-last-writes").faults();
     reach(
-        seed -> BuiltIn.PLAIN.simulation().members(5).faults(faults).duration(Duration.ofMinutes(1)).firstSeed(seed).seeds(1).check(),
+        seed ->
+            BuiltIn.PLAIN
+                .simulation()
+                .members(5)
+                .faults(faults)
+                .duration(Duration.ofMinutes(1))
+                .firstSeed(seed)
+                .seeds(1)
+                .check(),
         Situation.LAST_WRITES_CORRUPT);
   }
 

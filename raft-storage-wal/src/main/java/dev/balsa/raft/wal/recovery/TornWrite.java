@@ -120,7 +120,9 @@ public final class TornWrite {
       WalConfig config, Path segment, SegmentHeader header, SegmentScanner scanner, long offset)
       throws IOException {
     ByteBuffer bytes = scanner.brokenBeforeTrailer(offset);
-    return bytes == null ? null : new TornWrite(config, segment, header, offset, bytes, scanner.trailerOf(offset, bytes));
+    return bytes == null
+        ? null
+        : new TornWrite(config, segment, header, offset, bytes, scanner.trailerOf(offset, bytes));
   }
 
   /** Whether the end file shows that the batch was written shortly before a crash. */
@@ -129,9 +131,9 @@ public final class TornWrite {
   }
 
   /**
-   * Whether its commands may be dropped as never durable. The body of a batch that would not survive
-   * tearing is synced before its trailer, so such a batch counts as corrupt. Preview 14 and older
-   * releases did not do that, but no format says which release wrote a batch.
+   * Whether its commands may be dropped as never durable. The body of a batch that would not
+   * survive tearing is synced before its trailer, so such a batch counts as corrupt. Preview 14 and
+   * older releases did not do that, but no format says which release wrote a batch.
    */
   public boolean isInDoubt() {
     return isRecent && trailer == Trailer.WRITTEN_WITH_BODY;
@@ -150,7 +152,9 @@ public final class TornWrite {
       WalConfig config, Path segment, SegmentHeader header, SegmentScanner scanner, long offset)
       throws IOException {
     TornWrite write = read(config, segment, header, scanner, offset);
-    return write != null && write.trailer != Trailer.WRITTEN_LAST && config.fileSystem().exists(write.file);
+    return write != null
+        && write.trailer != Trailer.WRITTEN_LAST
+        && config.fileSystem().exists(write.file);
   }
 
   /** The file that {@link #keep} writes. */

@@ -205,7 +205,7 @@ public record StateFile(
             | (state.wasRefused() ? WAS_REFUSED : 0)
             | (state.wasOutdated() ? WAS_OUTDATED : 0)
             | (state.isRestoring() ? RESTORING : 0)
- | (state.lacksLastWrite() ? LACKS_LAST_WRITE : 0)
+            | (state.lacksLastWrite() ? LACKS_LAST_WRITE : 0)
             | (state.needsProof() && state.isRepairable() ? UNREPAIRABLE | ONLY_UNPROVEN : 0));
     out.writeInt(state.formerGroups().size());
     for (long group : state.formerGroups()) {

@@ -337,9 +337,16 @@ class ClusterPowerCutTest {
     command();
     cluster.tick(1);
     cluster.member(3).cut(commandOnly.storing('F'));
-    List<LastWrite> both = List.of(new LastWrite(cluster.member(1).disk, true), new LastWrite(cluster.member(2).disk, true));
+    List<LastWrite> both =
+        List.of(
+            new LastWrite(cluster.member(1).disk, true),
+            new LastWrite(cluster.member(2).disk, true));
     var unused =
-        cluster.member(1).node.forceMembershipChange(MembershipChange.none().promote(4).promote(5).remove(2).remove(3));
+        cluster
+            .member(1)
+            .node
+            .forceMembershipChange(
+                MembershipChange.none().promote(4).promote(5).remove(2).remove(3));
     cluster.tick(1);
     cluster.member(1).isDiskHeld = false;
     cluster.network.healAll();

@@ -174,7 +174,8 @@ final class PoweredCluster {
 
   /** The same; see {@link LastWrite} for the write of an earlier release. */
   void cutDuring(String layout, boolean isOfEarlierRelease, Runnable action) {
-    List<LastWrite> writes = all().stream().map(each -> new LastWrite(each.disk, isOfEarlierRelease)).toList();
+    List<LastWrite> writes =
+        all().stream().map(each -> new LastWrite(each.disk, isOfEarlierRelease)).toList();
     action.run();
     tick(1);
     for (int i = 0; i < writes.size(); i++) {

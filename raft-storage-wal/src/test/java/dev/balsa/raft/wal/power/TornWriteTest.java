@@ -64,7 +64,8 @@ class TornWriteTest {
     LONG_RECORDS(new Persist(null, commands(1, 3, 130, 5), null, null, true)),
     CONFIGURATION(new Persist(null, List.of(configuration(3)), null, null, true)),
     COMMAND_AND_CONFIGURATION(
-        new Persist(null, List.of(commands(1, 3, 3, 900).get(0), configuration(4)), null, null, true));
+        new Persist(
+            null, List.of(commands(1, 3, 3, 900).get(0), configuration(4)), null, null, true));
 
     @SuppressWarnings("ImmutableEnumChecker") // No test changes it.
     final Persist persist;
@@ -151,7 +152,8 @@ class TornWriteTest {
   private static void assertSafe(LogEngine log, Kind kind, boolean hasTrailer) throws IOException {
     assertThat(log.directoryState().isReplacement()).isFalse();
     assertThat(log.read(SHARED, new IndexRange(1, 1), 100)).isEqualTo(commands(1, 1, 1, 10));
-    assertThat(log.tornEntries(SHARED)).isEqualTo(kind.syncsTwice() ? List.of() : log.corruptEntries(SHARED));
+    assertThat(log.tornEntries(SHARED))
+        .isEqualTo(kind.syncsTwice() ? List.of() : log.corruptEntries(SHARED));
     boolean isRefused = log.directoryState().refusal() != null;
     assertThat(log.directoryState().lacksLastWrite()).isEqualTo(isRefused);
     if (!kind.syncsTwice()) {
@@ -339,7 +341,8 @@ class TornWriteTest {
 
   @ParameterizedTest
   @EnumSource(names = {"COMMANDS", "LONG_RECORDS"})
-  void aStartThatCannotKeepTheWriteStopsUntilItHasTheSpaceThatItNames(Kind kind) throws IOException {
+  void aStartThatCannotKeepTheWriteStopsUntilItHasTheSpaceThatItNames(Kind kind)
+      throws IOException {
     LastWrite write = lastWrite(kind, SHARED);
     SimulatedFileSystem disk = write.storing(kind.syncsTwice() ? 'R' : 'F');
     files(disk, ".tmp").forEach(disk::remove);
@@ -379,8 +382,14 @@ class TornWriteTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"LONG_RECORDS, true", "LONG_RECORDS, false", "CONFIGURATION, true", "CONFIGURATION, false"})
-  void theTrailerOfSuchAWriteNeverReachesTheDiskFirst(Kind kind, boolean repairs) throws IOException {
+  @CsvSource({
+    "LONG_RECORDS, true",
+    "LONG_RECORDS, false",
+    "CONFIGURATION, true",
+    "CONFIGURATION, false"
+  })
+  void theTrailerOfSuchAWriteNeverReachesTheDiskFirst(Kind kind, boolean repairs)
+      throws IOException {
     prepare(repairs, SHARED);
     List<SimulatedFileSystem> cuts = beforeEachSync(live);
     write(running, SHARED, kind.persist);
@@ -448,7 +457,8 @@ class TornWriteTest {
     assertThat(disk.bytes(segment)).isEqualTo(before);
 
     OfflineRecovery.of(config(disk)).withDataLossAccepted(true).forceMembership();
-    assertThat(start(disk).read(ALONE, new IndexRange(1, 2), 10_000)).isEqualTo(commands(1, 1, 2, 10));
+    assertThat(start(disk).read(ALONE, new IndexRange(1, 2), 10_000))
+        .isEqualTo(commands(1, 1, 2, 10));
   }
 
   @Test

@@ -10,7 +10,6 @@ import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.coverage.Marks;
 import dev.balsa.raft.simulator.coverage.Withheld;
 import dev.balsa.raft.simulator.time.SeededRandom;
-import dev.balsa.raft.wal.sim.SimulatedFileSystem;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;

@@ -10,7 +10,6 @@ import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.coverage.Excuse;
-import dev.balsa.raft.simulator.coverage.Situation;
 import dev.balsa.raft.simulator.disk.ObservedLogEngine;
 import dev.balsa.raft.simulator.disk.Watch;
 import dev.balsa.raft.simulator.network.SimulatedTransport;

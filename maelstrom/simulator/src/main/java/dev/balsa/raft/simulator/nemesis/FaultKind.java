@@ -34,8 +34,8 @@ import dev.balsa.raft.simulator.sharded.ShardFaults;
 import dev.balsa.raft.simulator.sharded.ShardTolerance;
 import dev.balsa.raft.simulator.story.AimedStories;
 import dev.balsa.raft.simulator.story.ApplyStories;
-import dev.balsa.raft.simulator.story.DeathDrill;
 import dev.balsa.raft.simulator.story.CorruptLastWrites;
+import dev.balsa.raft.simulator.story.DeathDrill;
 import dev.balsa.raft.simulator.story.ElectionStories;
 import dev.balsa.raft.simulator.story.LinkStories;
 import dev.balsa.raft.simulator.story.MemberStories;
@@ -225,7 +225,8 @@ public enum FaultKind {
   STALLED_TRANSFER(
       soon(), tenSeconds(), story(ElectionStories::new, ElectionStories::stalledTransfer)),
   HELD_BACK_WRITE(soon(), briefly(), story(AimedStories::new, AimedStories::heldBackWrite)),
-  CORRUPT_LAST_WRITES(soon(), new Span(56_000, 56_000), story(CorruptLastWrites::new, CorruptLastWrites::begin)),
+  CORRUPT_LAST_WRITES(
+      soon(), new Span(56_000, 56_000), story(CorruptLastWrites::new, CorruptLastWrites::begin)),
   FULL_COPY_ON_WRITE(soon(), briefly(), DiskFaults::fullCopyOnWrite),
   HUNG_LEADER(soon(), halfMinute(), story(LinkStories::new, LinkStories::hungLeader)),
   SILENT_SENDER(soon(), halfMinute(), settled(LinkStories::new, LinkStories::silentSender)),

@@ -27,6 +27,8 @@ public final class CorruptLastWrites extends Story {
   /** Longer than the 30 election timeouts for which a drop awaits a learner. */
   private static final int OUTAGE_TIMEOUTS = 38;
 
+  private static final int PAUSE_TIMEOUTS = 4;
+
   /** Short enough to act between two writes of a member. */
   private static final long LOOK_NANOS = 200_000;
 
@@ -38,11 +40,9 @@ public final class CorruptLastWrites extends Story {
 
   private record Cast(SimulatedMember<?> a, SimulatedMember<?> b, SimulatedMember<?> c) {}
 
-  /** Needs five members. It tries again until all steps have succeeded once. */
+  /** Needs five members. It repeats the scenario until it ends. */
   public boolean begin() {
     repairLater(this::lift);
-    world.clients().setQuiet(true);
-    repairLater(() -> world.clients().setQuiet(false));
     retry();
     return true;
   }
@@ -54,7 +54,8 @@ public final class CorruptLastWrites extends Story {
 
   private void retry() {
     lift();
-    after(world.timeouts(1), this::prepare);
+    // The clients fill the logs meanwhile: only a log of several segments runs short of space.
+    after(world.timeouts(PAUSE_TIMEOUTS), this::prepare);
   }
 
   private void prepare() {
@@ -74,12 +75,18 @@ public final class CorruptLastWrites extends Story {
     } else if (members.voters().size() == VOTERS) {
       SimulatedMember<?> b = anyFollower(a);
       long c = any(members.voters(), id -> id != a.id() && id != b.id());
-      writeCommand(new Cast(a, b, world.member(c)));
+      world.clients().setQuiet(true);
+      undo.add(() -> world.clients().setQuiet(false));
+      after(world.timeouts(1), () -> writeCommand(new Cast(a, b, world.member(c))));
     }
   }
 
   /** The stalled disks of A and B hold one write, so that all later entries share the next. */
   private void writeCommand(Cast cast) {
+    if (settledLeader() != cast.a) {
+      retry();
+      return;
+    }
     for (SimulatedMember<?> member : List.of(cast.a, cast.b)) {
       // With free space, a copy of the configuration would follow it, and be the last write.
       member.disk().limitRoom(0);
@@ -111,7 +118,10 @@ public final class CorruptLastWrites extends Story {
     plan.demote(cast.b.id());
     plan.demote(cast.c.id());
     undo.add(cast.c.keepDown());
-    if (command == null || command.type() != EntryType.NORMAL || command.data().length < MIN_COMMAND_BYTES || !carryOut(plan)) {
+    if (command == null
+        || command.type() != EntryType.NORMAL
+        || command.data().length < MIN_COMMAND_BYTES
+        || !carryOut(plan)) {
       retry();
       return;
     }
@@ -155,8 +165,7 @@ public final class CorruptLastWrites extends Story {
     }
     lift();
     undo.addAll(restarts);
-    after(world.timeouts(OUTAGE_TIMEOUTS), this::lift);
-    world.clients().setQuiet(false);
+    after(world.timeouts(OUTAGE_TIMEOUTS), this::retry);
   }
 
   /** Gives the attempt up unless this holds within an election timeout. */
