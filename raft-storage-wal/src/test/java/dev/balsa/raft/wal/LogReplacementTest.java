@@ -151,10 +151,11 @@ class LogReplacementTest {
       assertThat(log.storedGroups()).isEmpty();
       assertThat(log.tombstone(2)).isEqualTo(new Tombstone(4, new EntryId(3, 1)));
     }
+    // If the interrupted start's own write is in doubt, the next moves the segment's content on.
+    boolean hasMoved = files.files().stream().anyMatch(file -> file.toString().endsWith(".torn"));
     for (Path file : logFiles()) {
-      Path kept =
-          file.resolveSibling(
-              "lost-" + Long.toHexString(incarnation) + "-" + file.getFileName() + ".old");
+      String name = file.getFileName().toString().replace("1.wal", hasMoved ? "2.wal" : "1.wal");
+      Path kept = file.resolveSibling("lost-" + Long.toHexString(incarnation) + "-" + name + ".old");
       // A torn write of the interrupted start may have had the segment set aside as corrupt.
       assertThat(files.files())
           .containsAnyOf(kept, file.resolveSibling(file.getFileName() + ".corrupt"));
