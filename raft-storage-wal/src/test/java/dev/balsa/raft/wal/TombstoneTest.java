@@ -193,13 +193,14 @@ class TombstoneTest {
   }
 
   @Test
-  void aThousandTombstonesTakeOneSyncAndSixBytesEach() throws IOException {
+  void aThousandTombstonesTakeOneBatchAndSixBytesEach() throws IOException {
     open();
     wal.bootstrap(BUSY, Workload.BEGINNING);
     List<IoObserver.Operation> done = new ArrayList<>();
     disk.observe((kind, path, count) -> done.add(kind));
     finish(wal.submitChanges(LongStream.range(1000, 2000).mapToObj(GroupChange::delete).toList()));
-    assertThat(done).containsExactly(IoObserver.Operation.WRITE, IoObserver.Operation.FORCE);
+    // Their records do not fit the trailer, which therefore has a write and a sync of its own.
+    assertThat(done).containsExactly(IoObserver.Operation.WRITE, IoObserver.Operation.FORCE, IoObserver.Operation.WRITE, IoObserver.Operation.FORCE);
     replaceSegments();
     wal.close();
     LogReport report = new LogInspector(config()).inspect();
