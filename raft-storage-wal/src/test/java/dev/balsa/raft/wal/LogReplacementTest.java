@@ -155,7 +155,8 @@ class LogReplacementTest {
     boolean hasMoved = files.files().stream().anyMatch(file -> file.toString().endsWith(".torn"));
     for (Path file : logFiles()) {
       String name = file.getFileName().toString().replace("1.wal", hasMoved ? "2.wal" : "1.wal");
-      Path kept = file.resolveSibling("lost-" + Long.toHexString(incarnation) + "-" + name + ".old");
+      Path kept =
+          file.resolveSibling("lost-" + Long.toHexString(incarnation) + "-" + name + ".old");
       // A torn write of the interrupted start may have had the segment set aside as corrupt.
       assertThat(files.files())
           .containsAnyOf(kept, file.resolveSibling(file.getFileName() + ".corrupt"));

@@ -200,7 +200,12 @@ class TombstoneTest {
     disk.observe((kind, path, count) -> done.add(kind));
     finish(wal.submitChanges(LongStream.range(1000, 2000).mapToObj(GroupChange::delete).toList()));
     // Their records do not fit the trailer, which therefore has a write and a sync of its own.
-    assertThat(done).containsExactly(IoObserver.Operation.WRITE, IoObserver.Operation.FORCE, IoObserver.Operation.WRITE, IoObserver.Operation.FORCE);
+    assertThat(done)
+        .containsExactly(
+            IoObserver.Operation.WRITE,
+            IoObserver.Operation.FORCE,
+            IoObserver.Operation.WRITE,
+            IoObserver.Operation.FORCE);
     replaceSegments();
     wal.close();
     LogReport report = new LogInspector(config()).inspect();
