@@ -11,7 +11,7 @@ import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** The CAs that one {@link Certificates} trusts, and those that it must not take. Any thread. */
+/** The CAs that one {@link Certificates} trusts, and those that it refuses. For any thread. */
 @NullMarked
 final class TrustedAuthorities {
   /** One for each remote port that has been started with these certificates or beside them. */
