@@ -4,6 +4,8 @@ package dev.balsa.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeOptions;
@@ -41,6 +43,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class DefaultModeTest {
   private static final String PRICES =
       "CREATE TABLE prices (amount VARCHAR(20) PRIMARY KEY, seen TIMESTAMP)";
+  private static final String RANDOM_DEFAULT =
+      "CREATE TABLE prices (amount, seen, token DEFAULT (hex(randomblob(4))))";
   private static final Instant NOON_IN_TOKYO = Instant.parse("2024-01-01T03:00:00Z");
 
   private final TimeZone usualZone = TimeZone.getDefault();
@@ -92,11 +96,11 @@ class DefaultModeTest {
     }
   }
 
-  private RaftNodeBuilder<Applied<Long>> builder() {
+  private RaftNodeBuilder<Applied<Long>> builder(long id, String address) {
     return RaftNode.<Applied<Long>>builder()
-        .self(1)
-        .storage(Wal.in(WalConfig.of(root.resolve("log")).withSegmentBytes(1 << 20)))
-        .machineDirectory(root.resolve("machine"))
+        .self(id)
+        .storage(Wal.in(WalConfig.of(root.resolve("log" + id)).withSegmentBytes(1 << 20)))
+        .machineDirectory(root.resolve("machine" + id))
         .transport(NettyTransport.builder().bind(address).build());
   }
 
@@ -104,7 +108,7 @@ class DefaultModeTest {
       throws IOException {
     stop();
     group =
-        builder()
+        builder(1, address)
             .bootstrap(Members.of("1=" + address))
             .options(options)
             .startWith(new Prices(database, schema), TypedGroup::of);
@@ -127,11 +131,9 @@ class DefaultModeTest {
 
   @Test
   void aRandomDefaultIsRefusedWithoutAnyOption() {
-    String schema = "CREATE TABLE prices (amount, seen, token DEFAULT (hex(randomblob(4))))";
-
     assertThatThrownBy(
             () -> {
-              start(SqlDatabase.sqlite(), schema, options -> {});
+              start(SqlDatabase.sqlite(), RANDOM_DEFAULT, options -> {});
               group.execute("1").get();
             })
         .hasStackTraceContaining("randomblob");
@@ -161,6 +163,23 @@ class DefaultModeTest {
   }
 
   @Test
+  void aMemberCanJoinAnOlderClusterWhoseSchemaANewOneWouldRefuse() throws Exception {
+    start(SqlDatabase.sqlite(), RANDOM_DEFAULT, options -> options.strict(false));
+    group.execute("1").get();
+    String second = FreePorts.address();
+    TypedGroup<String, Long, Prices> joined =
+        builder(2, second)
+            .join(address)
+            .startWith(new Prices(SqlDatabase.sqlite(), RANDOM_DEFAULT), TypedGroup::of);
+    try (RaftNode<?> node = joined.node()) {
+      group.node().changeMembership(MembershipChange.none().addLearner(Member.of(2, second))).get();
+
+      assertThat(joined.read(prices -> prices.seen("1")).get()).containsExactly(NOON_IN_TOKYO);
+      assertThat(GroupSettings.of(node).isStrict()).isFalse();
+    }
+  }
+
+  @Test
   void anImportIsStrictFromItsFirstCommand() throws Exception {
     Path source = root.resolve("source.db");
     try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + source);
@@ -169,7 +188,7 @@ class DefaultModeTest {
       statement.execute("INSERT INTO prices VALUES ('7', '2024-01-01 12:00:00.000')");
     }
     group =
-        builder()
+        builder(1, address)
             .bootstrapFromState(Members.of("1=" + address), source)
             .startWith(new Prices(SqlDatabase.sqlite(), PRICES), TypedGroup::of);
 

@@ -72,12 +72,12 @@ class NodeTest {
 
   @Test
   @Tag("slow")
-  void theLevelIsRaisedWhenTheLastFounderAppears() throws Exception {
+  void nothingIsServedBeforeTheLastFounderAppears() throws Exception {
     network.start("n0");
     network.start("n1");
-    network.askUntilServed("n0", write(1, 5));
-    assertThat(network.featureLevel("n0")).isZero();
+    assertThat(network.ask("n0", read(1)).path("code").asInt()).isEqualTo(11);
     network.start("n2");
+    network.askUntilServed("n0", write(1, 5));
     assertNewestFeatureLevel();
   }
 
@@ -139,13 +139,14 @@ class NodeTest {
         .isEqualTo(Json.body("read_ok").put("value", 5));
   }
 
-  /** A majority elects a leader, which speaks to the third before that knows its own name. */
+  /** The leader speaks to a restarted node before that knows its own name. */
   @Test
   @Tag("slow")
   void whatPeersSayBeforeInitIsHeard() throws Exception {
+    startAll();
+    network.askUntilServed("n2", write(1, 4));
+    network.stop("n2");
     network.run("n2");
-    network.start("n0");
-    network.start("n1");
     network.askUntilServed("n0", write(1, 5));
     ObjectNode early = network.ask("n2", read(1));
     assertThat(early.path("code").asInt()).isEqualTo(11);

@@ -15,6 +15,7 @@ import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.service.GroupSettings;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.shard.ShardException.Reason;
 import java.io.IOException;
@@ -104,6 +105,27 @@ class ConversionTest {
     assertThat(ALL).anyMatch(id -> hosts.on(id).catalog().applicationVersion() == 2);
     assertConverted();
     assertThat(probes).allMatch(Readiness::isReady);
+  }
+
+  @ParameterizedTest
+  @Tag("slow")
+  @ValueSource(booleans = {false, true})
+  void laterShardsGetTheModeOfTheConvertedGroup(boolean isStrict) throws IOException {
+    ALL.forEach(hosts::crash);
+    hosts.disks.clear();
+    hosts.options = options -> options.strict(isStrict);
+    runOneGroup();
+    hosts.options = options -> {};
+
+    convert(ALL);
+    assertConverted();
+    hosts.await(hosts.on(2).client(2).execute(new Leases.Add(1)));
+
+    for (long shard = 1; shard <= 2; shard++) {
+      RaftNode<?> node = hosts.await(hosts.on(2).replica(shard)).node();
+      assertThat(GroupSettings.of(node).isStrict()).isEqualTo(isStrict);
+    }
+    assertThat(GroupSettings.of(hosts.on(2).catalog()).isStrict()).isEqualTo(isStrict);
   }
 
   @Test

@@ -20,6 +20,7 @@ public final class ClusterMode {
   private final boolean isAdopted;
   private volatile boolean hasStrictGroup;
   private volatile boolean hasOtherGroup;
+  private volatile boolean hasStoredGroup;
 
   ClusterMode(NodeOptions options) {
     this.isAllowed = options.strict();
@@ -37,9 +38,19 @@ public final class ClusterMode {
     } else if (!isNew && !hasOtherGroup) {
       hasOtherGroup = true;
     }
+    if (isAdopted || !isAllowed || group.isRecorded()) {
+      return isAdopted;
+    }
+    // A group with nothing else to record, such as the catalog of a conversion to shards, can wait
+    // until a stored group has shown the cluster's mode.
+    boolean waits = hasStoredGroup && !group.wantsChange(/* strict= */ false);
     // A group that had to take commands before a founder arrived has recorded nothing yet.
-    return isAdopted
-        || (isAllowed && !group.isRecorded() && (hasStrictGroup || (isNew && !hasOtherGroup)));
+    return hasStrictGroup || (isNew && !hasOtherGroup && !waits);
+  }
+
+  /** Notes that this host stores an established group that has not started. */
+  public void onStoredGroup() {
+    hasStoredGroup = true;
   }
 
   /** Whether a group that is created now will be strict, as far as this host decides that. */

@@ -98,11 +98,12 @@ public final class DurableMachine {
    * Opens the database, and finishes an installation that a crash interrupted.
    *
    * @param lastIndex the highest index that the database may have
+   * @param isJoining whether the member joins a group that exists, and has no log of it yet
    */
-  public void open(long lastIndex) throws IOException {
+  public void open(long lastIndex, boolean isJoining) throws IOException {
     disk.add(files.data(), health.databaseNotes());
     try {
-      opener.open(lastIndex);
+      opener.open(lastIndex, isJoining);
     } catch (TransientStorageException e) {
       throw lacksSpace(e)
           ? new TransientStorageException(

@@ -227,7 +227,9 @@ public final class GroupStart {
       requireOwnDirectory(context, id, core.status().membership());
     }
 
-    if (origin.hasState() && context.options.strict() && isYoung(core.status().membership())) {
+    if (origin.hasState()
+        && context.mode.isStrictForNewGroups()
+        && isYoung(core.status().membership())) {
       Optional.ofNullable(machine.control())
           .flatMap(MachineControl::settingsControl)
           .ifPresent(MachineControl.Settings::onImport);

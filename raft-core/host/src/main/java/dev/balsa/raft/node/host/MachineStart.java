@@ -98,7 +98,7 @@ final class MachineStart<R> {
               + source.get()
               + "; fill it before the start");
     }
-    DurableMachine opened = open(MAX_IMPORTED_INDEX, true);
+    DurableMachine opened = open(MAX_IMPORTED_INDEX, /* isImport= */ true, /* isJoining= */ false);
     if (opened == null) {
       return write(new SnapshotMetadata(new EntryId(1, 1), first), machine.snapshot());
     }
@@ -126,10 +126,11 @@ final class MachineStart<R> {
   }
 
   /** Opens a durable machine, once; returns null for one in memory. */
-  private @Nullable DurableMachine open(long lastIndex, boolean isImport) throws IOException {
+  private @Nullable DurableMachine open(long lastIndex, boolean isImport, boolean isJoining)
+      throws IOException {
     if (durable == null && machine instanceof DurableStateMachine<?> database) {
       durable = new DurableMachine(context, health, database, isImport);
-      durable.open(lastIndex);
+      durable.open(lastIndex, isJoining);
     }
     return durable;
   }
@@ -138,7 +139,8 @@ final class MachineStart<R> {
   private @Nullable DurableMachine openFor(RecoveredLog log) throws IOException {
     context.directory.onDatabaseAhead(health.id(), 0);
     try {
-      return open(log.lastIndex(), false);
+      return open(
+          log.lastIndex(), /* isImport= */ false, StoredLevels.latest(log).members().isEmpty());
     } catch (IllegalStateException e) {
       Membership last = log.snapshot().membership();
       for (Entry entry : log.configurations()) {

@@ -53,7 +53,11 @@ final class StoredLevels {
 
   private void read(long id) {
     try {
-      context.levels.record(latest(context.storage.recover(id)));
+      Membership membership = latest(context.storage.recover(id));
+      context.levels.record(membership);
+      if (LevelsInUse.isDecided(membership)) {
+        context.mode.onStoredGroup();
+      }
     } catch (IOException | RuntimeException e) {
       // One group's log must not keep another from starting.
       LOG.warn(
