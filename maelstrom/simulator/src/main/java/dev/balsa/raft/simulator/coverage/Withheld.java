@@ -11,7 +11,6 @@ import org.jspecify.annotations.NullMarked;
 public enum Withheld {
   // The budget for lost state.
   REORDERING("a reordered write, from a member that cannot be spared"),
-  REORDERING_BELOW_LEVEL("a reordered write that needs a discard, below feature level 3"),
   DISK_FAULT("corruption or lost syncs, on a member that cannot be spared"),
   SECOND_DISK_FAULT("a further fault on a disk that is already corrupt"),
   ONLY_SEGMENT("the loss of a log's only segment"),
