@@ -129,7 +129,7 @@ class LibraryRulesTest {
   private static ArchRule mayUseOnly(String from, String... others) {
     String[] allowed =
         Stream.concat(
-                Stream.of(ROOT + from, "java..", "org.jspecify.."),
+                Stream.of(ROOT + from, "java..", "javax.net.ssl..", "org.jspecify.."),
                 Stream.of(others).map(name -> ROOT + name))
             .toArray(String[]::new);
     return classes()
