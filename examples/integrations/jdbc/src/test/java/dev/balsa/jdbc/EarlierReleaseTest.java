@@ -84,8 +84,8 @@ class EarlierReleaseTest {
   @Test
   void aNewClusterHoldsItsFirstCommandForAnAbsentFounder() throws IOException {
     try (var cluster = new RewindCluster(directory)) {
-      // The preset would wait for the founder too.
-      cluster.hasPreset = false;
+      // The first election and strict mode would wait for the founder too.
+      cluster.isFoundedByMajority = true;
       cluster.running = 2;
       cluster.start(() -> new Stamps(SqlDatabase.sqlite(), 2).until(2, Stamps.chain(1, 1)));
       var first = cluster.group(1).propose("first");

@@ -9,6 +9,7 @@ import dev.balsa.raft.contract.MemoryNetwork;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.Agent;
+import dev.balsa.raft.node.MajorityFounding;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
@@ -42,7 +43,7 @@ final class RewindCluster implements AutoCloseable {
   final List<Path> backups = new ArrayList<>();
   final Map<Long, TypedMachine<String, Long>> machines = new TreeMap<>();
   int running = 3;
-  boolean hasPreset = true;
+  boolean isFoundedByMajority;
   int trailingEntries = 10_000;
   int maxFeatureLevel = RaftHost.supportedFeatureLevel();
 
@@ -70,6 +71,9 @@ final class RewindCluster implements AutoCloseable {
     close();
     for (long id = 1; id <= running; id++) {
       RaftHost host = host(id);
+      if (isFoundedByMajority) {
+        MajorityFounding.allow(host, 1);
+      }
       machines.put(id, code.get());
       nodes.put(id, host.group(1, machines.get(id), FOUNDERS));
       host.start();
@@ -99,7 +103,7 @@ final class RewindCluster implements AutoCloseable {
         .maxFeatureLevel(maxFeatureLevel)
         .options(
             options ->
-                (hasPreset ? options.preset() : options)
+                (isFoundedByMajority ? options.strict(false) : options.preset())
                     .automaticSkipsPerMinute(0)
                     .trailingEntries(trailingEntries))
         .build();
