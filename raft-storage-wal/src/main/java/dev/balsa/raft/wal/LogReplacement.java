@@ -49,7 +49,8 @@ final class LogReplacement {
   static final String BROKEN_LAST_WRITE =
       "its last write is corrupt, or was torn by a power cut under preview 14 or older. An intact"
           + " quorum repairs that; if there is none, start all hosts and run 'balsa-admin recover"
-          + " --all' (in Java, RaftHost.recover), which keeps all that precedes that write";
+          + " --all' (in Java, RaftHost.recover), which keeps all that precedes that write. Below"
+          + " feature level 3, run 'wal force-membership --accept-data-loss' instead";
 
   private final WalConfig config;
   private final FileSystem files;

@@ -41,7 +41,7 @@ public final class TornWrite {
 
   /** What the trailer's sector shows about the write. */
   enum Trailer {
-    /** It lacks the copy of the batch's records that it was written with. */
+    /** It lacks its copy of the batch's records, and so does the body. */
     INCOMPLETE,
     /** It repeats the records, which name no configuration, so one sync served both. */
     WRITTEN_WITH_BODY,

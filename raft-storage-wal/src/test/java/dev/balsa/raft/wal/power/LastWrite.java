@@ -69,6 +69,18 @@ final class LastWrite {
     return disk;
   }
 
+  /** The same for the trailer's sector, and of the others all but the first. */
+  SimulatedFileSystem storingRecordsAndOfTrailer(int bytes) {
+    List<UnsyncedChange> sectors = changes();
+    SimulatedFileSystem disk = unsynced.copy();
+    disk.crash(
+        change -> {
+          int sector = sectors.indexOf(change);
+          return sector == sectors.size() - 1 ? bytes : sector > 0 ? change.bytes() : 0;
+        });
+    return disk;
+  }
+
   /** A letter names what is stored: All, None, or all but the First sector or the Records. */
   SimulatedFileSystem storing(char layout) {
     return storing(

@@ -418,6 +418,16 @@ class TornWriteTest {
     assertThat(log.read(SHARED, new IndexRange(1, 2), 10_000)).isEqualTo(commands(1, 1, 2, 10));
   }
 
+  /** Corruption of an acknowledged write can leave the same bytes. */
+  @Test
+  void readableRecordsKeepTheirVoteAlthoughTheTrailersCopyIsBroken() throws IOException {
+    SimulatedFileSystem disk = lastWrite(Kind.TRUNCATION, SHARED).storingRecordsAndOfTrailer(70);
+    LogEngine log = start(disk);
+    assertSafe(log, Kind.TRUNCATION, true);
+    assertThat(log.recover(SHARED).hardState()).isEqualTo(VOTE);
+    assertThat(files(disk, ".torn")).hasSize(1);
+  }
+
   @Test
   void aBrokenCommandBesideAConfigurationIsCorrupt() throws IOException {
     SimulatedFileSystem disk = lastWrite(Kind.COMMAND_AND_CONFIGURATION, SHARED).storing('F');
