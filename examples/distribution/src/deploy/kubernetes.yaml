@@ -90,8 +90,8 @@ spec:
             - --listen-peer-urls=http://0.0.0.0:2380
             - --listen-metrics-urls=http://0.0.0.0:2381
             - --advertise-client-urls=http://$(POD).balsa-kv.$(NAMESPACE).svc:2379
-            # The names by which clients of the JSON gateway may call. gRPC and the metrics port accept any.
-            - --host-whitelist=balsa-kv-client,balsa-kv-client.$(NAMESPACE),balsa-kv-client.$(NAMESPACE).svc,balsa-kv-client.$(NAMESPACE).svc.cluster.local,$(POD).balsa-kv,$(POD).balsa-kv.$(NAMESPACE).svc,$(POD).balsa-kv.$(NAMESPACE).svc.cluster.local,$(POD_IP),localhost,127.0.0.1
+            # The names by which clients of the JSON gateway may call; add any other name or address. gRPC and the metrics port accept any.
+            - --host-whitelist=balsa-kv-client,balsa-kv-client.$(NAMESPACE),balsa-kv-client.$(NAMESPACE).svc,balsa-kv-client.$(NAMESPACE).svc.cluster.local,$(POD).balsa-kv,$(POD).balsa-kv.$(NAMESPACE).svc,$(POD).balsa-kv.$(NAMESPACE).svc.cluster.local,balsa-kv,balsa-kv.$(NAMESPACE),balsa-kv.$(NAMESPACE).svc,balsa-kv.$(NAMESPACE).svc.cluster.local,$(POD).balsa-kv.$(NAMESPACE),$(POD_IP),localhost,127.0.0.1
             - --initial-advertise-peer-urls=http://$(POD).balsa-kv.$(NAMESPACE).svc:2380
             - --initial-cluster=balsa-kv-0=http://balsa-kv-0.balsa-kv.$(NAMESPACE).svc:2380,balsa-kv-1=http://balsa-kv-1.balsa-kv.$(NAMESPACE).svc:2380,balsa-kv-2=http://balsa-kv-2.balsa-kv.$(NAMESPACE).svc:2380
           env:

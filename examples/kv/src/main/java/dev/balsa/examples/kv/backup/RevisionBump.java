@@ -21,8 +21,8 @@ final class RevisionBump {
   static final long MAX_REVISION = 1L << 62;
 
   /**
-   * What each restore number above 1 adds. A thousand default bumps fit in between, for the forced
-   * recoveries of the earlier restore. With number 999 a revision is still exact in JSON.
+   * What each restore number adds. The bumps of a thousand forced recoveries fit in between, which
+   * the backup may not know of. With number 999 a revision is still exact in JSON.
    */
   private static final long PER_NUMBER = 1_000 * ServerOptions.DEFAULT_REVISION_BUMP;
 
@@ -38,7 +38,7 @@ final class RevisionBump {
       description =
           "add N to the saved revision and compact there, so that watches from before the restore"
               + " end with a compaction error; 0 keeps the history and reuses revisions, as etcd does"
-              + " (default: 1000000000, and 10^12 more for each number above 1 at the end of"
+              + " (default: 10^12, times the number, if any, at the end of"
               + " --initial-cluster-token)")
   private @Nullable Long given;
 
@@ -69,12 +69,12 @@ final class RevisionBump {
   private static long defaultFor(String token) {
     Matcher digits = TOKEN_NUMBER.matcher(token);
     int number = digits.find() ? Math.max(1, Integer.parseInt(digits.group())) : 1;
-    return ServerOptions.DEFAULT_REVISION_BUMP + (number - 1) * PER_NUMBER;
+    return number * PER_NUMBER;
   }
 
   /** The lowest number at the end of a token whose revisions are well above this bump. */
   static long numberAbove(long bump) {
-    return bump / PER_NUMBER + 2;
+    return (bump + PER_NUMBER - 1) / PER_NUMBER + 1;
   }
 
   /** Whether the operator has chosen the amount. */

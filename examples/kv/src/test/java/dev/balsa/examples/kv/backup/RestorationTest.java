@@ -149,7 +149,7 @@ class RestorationTest {
     fresh.found();
     ManagedChannel first = to(fresh, 1);
     RangeResponse restored = all(first);
-    assertThat(restored.getHeader().getRevision()).isEqualTo(1_000_000_003);
+    assertThat(restored.getHeader().getRevision()).isEqualTo(1_000_000_000_003L);
     assertThat(restored.getHeader().getClusterId())
         .isNotEqualTo(all(saved).getHeader().getClusterId());
     assertThat(restored.getKvsList()).isEqualTo(all(saved).getKvsList().subList(0, 2));
@@ -191,7 +191,7 @@ class RestorationTest {
     assertThat(restore(file, fresh.identity(1))).isZero();
     fresh.startAll();
     ManagedChannel restored = to(fresh, 1);
-    assertThat(all(restored).getHeader().getRevision()).isEqualTo(1_000_000_003);
+    assertThat(all(restored).getHeader().getRevision()).isEqualTo(1_000_000_000_003L);
     assertThat(all(restored).getKvsList()).isEqualTo(all(saved).getKvsList());
 
     ClientCall<WatchRequest, WatchResponse> watch =
@@ -204,9 +204,9 @@ class RestorationTest {
     assertThat(responses.next().getCreated()).isTrue();
     WatchResponse end = responses.next();
     assertThat(end.getCanceled()).isTrue();
-    assertThat(end.getCompactRevision()).isEqualTo(1_000_000_003);
+    assertThat(end.getCompactRevision()).isEqualTo(1_000_000_000_003L);
     put(restored, "b", "3", 0);
-    assertThat(all(restored).getKvs(1).getModRevision()).isEqualTo(1_000_000_004);
+    assertThat(all(restored).getKvs(1).getModRevision()).isEqualTo(1_000_000_000_004L);
 
     OurMembers asEtcd = cluster("as-etcd", 1);
     assertThat(restore(file, with(asEtcd, "--bump-revision=0"))).isZero();
@@ -241,7 +241,7 @@ class RestorationTest {
     second.start(1, "new", "--initial-cluster-token=restore-2");
     assertThat(all(to(second, 1)).getHeader().getRevision())
         .isGreaterThan(issued)
-        .isEqualTo(1_001_000_000_002L);
+        .isEqualTo(2_000_000_000_002L);
 
     assertThat(restore(file, with(first, "--bump-revision=1000000000"))).isZero();
     Files.copy(directory.resolve("b"), file, StandardCopyOption.REPLACE_EXISTING);
