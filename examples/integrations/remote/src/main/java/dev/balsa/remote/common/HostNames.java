@@ -53,7 +53,7 @@ public final class HostNames {
 
   /** The text of a 403. */
   public static String refusalOf(String header) {
-    return "without TLS, the Host must be an IP address, localhost or a name of this service, but is '%s'; if that is its name, add it to balsa.remote.host-names, or to hostNames(...) of the remote port"
+    return "on a port without TLS, the Host must be an IP address, localhost or a name of this service, but is '%s'; if that is its name, add it to balsa.remote.host-names, or to hostNames(...) of the remote port"
         .formatted(header);
   }
 
