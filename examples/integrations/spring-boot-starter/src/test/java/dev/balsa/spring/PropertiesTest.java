@@ -58,7 +58,7 @@ class PropertiesTest extends Applications {
         "balsa.join=127.0.0.1:1|balsa.members: must be empty if balsa.join is set",
         "balsa.members=127.0.0.1:1|balsa.members: not a member",
         "balsa.members=1=127.0.0.1:0,2=127.0.0.1:7|balsa.members:",
-        "balsa.node.request-timeout=5|balsa.node.request-timeout: requestTimeout must be at least",
+        "balsa.node.request-timeout=5ms|balsa.node.request-timeout: requestTimeout must be at least",
         "balsa.node.state-check-interval=-1s|balsa.node.state-check-interval:",
         "balsa.node.heartbeat-ticks=6|balsa.node.election-ticks:",
         "balsa.node.max-command-bytes=4097MB|balsa.node.max-command-bytes:",
@@ -238,7 +238,13 @@ class PropertiesTest extends Applications {
     assertThat(
             LibraryOptions.node(
                 new Binder(source).bindOrCreate("balsa", BalsaProperties.class).toSettings()))
-        .isEqualTo(NodeOptions.builder().balanceLeaders(true).strict(true).build());
+        .isEqualTo(
+            NodeOptions.builder()
+                .balanceLeaders(true)
+                .strict(true)
+                .repair(false)
+                .stateCheckInterval(Duration.ZERO)
+                .build());
 
     source.put("balsa.node.state-check-interval", "1h");
     source.put("balsa.node.early-state-check-interval", "2m");

@@ -54,7 +54,11 @@ class FaultsTest {
         continue;
       }
       boolean isInAll = kind == FaultKind.TRANSFER || kind == FaultKind.AMBUSH;
-      assertThat(with).as(kind.toString()).isBetween(isInAll ? 150L : 50L, isInAll ? 200L : 150L);
+      // Only the half of the seeds without repair has what repair cannot detect.
+      long asIfInAllSeeds = kind.isUndetectable() ? 2 * with : with;
+      assertThat(asIfInAllSeeds)
+          .as(kind.toString())
+          .isBetween(isInAll ? 150L : 50L, isInAll ? 200L : 150L);
     }
   }
 

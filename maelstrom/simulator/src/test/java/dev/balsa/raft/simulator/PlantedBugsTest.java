@@ -22,7 +22,10 @@ class PlantedBugsTest {
   private static void expect(
       Wiring wiring, Supplier<? extends StateMachine<Long>> machines, Property... properties) {
     Simulation<Long> simulation =
-        Simulation.of(machines).workload(Ledger::put).faults(Faults.swarm()).wiring(wiring);
+        Simulation.of(machines)
+            .workload(Ledger::put)
+            .faults(Faults.swarm().withRepairIn(0))
+            .wiring(wiring);
     for (long seed = 1; seed <= SEEDS; seed++) {
       String violation = simulation.run(seed).violation();
       if (violation != null) {

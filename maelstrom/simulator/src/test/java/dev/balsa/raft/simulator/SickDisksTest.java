@@ -12,13 +12,14 @@ import org.junit.jupiter.api.Test;
  * The disks of a minority come to hold something else than what was written. Their members stop,
  * say why, and are replaced; what was acknowledged stays.
  */
+/** What members do with repair off. */
 @Tag("slow")
 class SickDisksTest {
   private static SimulationReport run(String profile, int seeds) {
     return Simulation.of(Ledger::new)
         .workload(Ledger::put)
         .members(Profile.named(profile).members())
-        .faults(Profile.named(profile).faults())
+        .faults(Profile.named(profile).faults().withRepairIn(0))
         .seeds(seeds)
         .check();
   }

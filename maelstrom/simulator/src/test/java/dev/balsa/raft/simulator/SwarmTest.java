@@ -54,12 +54,20 @@ class SwarmTest {
   }
 
   private static void run(int members, int seeds) {
+    SimulationReport withoutRepair = run(members, FIRST_SEED, seeds / 2, 0);
+    assertThat(withoutRepair.marks().keySet())
+        .as("no member asks to be replaced with repair off")
+        .noneMatch(mark -> mark.startsWith("replacement of "));
+    var unused = run(members, FIRST_SEED + seeds / 2, seeds - seeds / 2, 100);
+  }
+
+  private static SimulationReport run(int members, long firstSeed, int seeds, int repairPercent) {
     long begin = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
     SimulationReport report =
         Simulation.of(new LedgerService(Ledger::new))
             .members(members)
-            .faults(Faults.swarm())
-            .firstSeed(FIRST_SEED)
+            .faults(Faults.swarm().withRepairIn(repairPercent))
+            .firstSeed(firstSeed)
             .seeds(seeds)
             .check();
     double seconds = (ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - begin) / 1e9;
@@ -71,8 +79,6 @@ class SwarmTest {
     assertThat(report.marks().keySet())
         .as("nothing comes about that the rules exclude")
         .noneMatch(Marks::isImpossible);
-    assertThat(report.marks().keySet())
-        .as("no member asks to be replaced with repair off")
-        .noneMatch(mark -> mark.startsWith("replacement of "));
+    return report;
   }
 }
