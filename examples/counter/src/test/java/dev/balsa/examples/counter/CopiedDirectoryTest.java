@@ -5,6 +5,7 @@ import static dev.balsa.raft.waiting.GroupWaits.awaitServed;
 import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
 import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
@@ -130,17 +131,15 @@ class CopiedDirectoryTest {
   }
 
   @Test
-  void emptiedFoundersStopWhenAForcedSurvivorReturns() throws IOException {
+  void emptiedFoundersServeNothingAndDoNotDisturbAForcedSurvivor() throws IOException {
     foundAndStop();
     OfflineRecovery.of(root.resolve("m3")).forceMembership();
     RaftNode<Long> one = start(1, "empty1", members.addresses().get(1L));
     RaftNode<Long> two = start(2, "empty2", members.addresses().get(2L));
-    awaitWrite(one);
-    awaitWrite(two);
+    assertThatThrownBy(() -> one.propose(Counter.add(1)).get())
+        .hasMessageContaining("no leader is known");
 
-    RaftNode<Long> survivor = start(3);
-    await(() -> one.state() == NodeState.FAILED && two.state() == NodeState.FAILED);
-    assertThat(one.status().foundingConflict()).contains("member 3 holds another founding");
-    awaitWrite(survivor);
+    awaitWrite(start(3));
+    assertThat(List.of(one, two)).allMatch(node -> node.status().last().index() == 0);
   }
 }

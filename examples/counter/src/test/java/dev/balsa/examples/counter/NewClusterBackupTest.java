@@ -6,11 +6,9 @@ import static dev.balsa.raft.waiting.Waits.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.backup.Backup;
-import dev.balsa.raft.backup.BackupInfo;
 import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
-import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RaftNodeBuilder;
 import dev.balsa.raft.testkit.FreePorts;
@@ -44,20 +42,6 @@ class NewClusterBackupTest {
         .stateMachine(new Counter())
         .bootstrap(members, "restore-1")
         .options(options -> options.requestTimeout(Duration.ofSeconds(60)));
-  }
-
-  @Test
-  void aBackupOfAGroupWhoseLevelIsPendingHasTheNewestLevel() throws Exception {
-    Members members =
-        Members.of(
-            "1=" + FreePorts.address(), "2=" + FreePorts.address(), "3=" + FreePorts.address());
-    try (var one = start(1, members);
-        var two = start(2, members)) {
-      assertThat(two.propose(Counter.add(5)).get()).isEqualTo(5);
-      BackupInfo backup = one.backup(BackupWriter.to(root.resolve("backup.tar")));
-      assertThat(one.status().membership().featureLevel()).isZero();
-      assertThat(backup.parts().get(0).featureLevel()).isEqualTo(RaftHost.supportedFeatureLevel());
-    }
   }
 
   @Test

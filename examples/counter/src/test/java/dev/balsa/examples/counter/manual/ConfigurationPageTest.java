@@ -40,7 +40,19 @@ class ConfigurationPageTest {
 
   /** In bytes or milliseconds. Any other unit is a count. */
   private static final Map<String, Long> UNITS =
-      Map.of("KiB", 1L << 10, "MiB", 1L << 20, "s", 1000L, "days", 86_400_000L);
+      Map.of(
+          "KiB",
+          1L << 10,
+          "MiB",
+          1L << 20,
+          "s",
+          1000L,
+          "minute",
+          60_000L,
+          "hours",
+          3_600_000L,
+          "days",
+          86_400_000L);
 
   /** The fields of the options that set more than one. */
   private static final Map<String, List<String>> FIELDS =

@@ -32,7 +32,8 @@ class MinimizerTest {
 
   @Test
   void faultsWithoutMercyStaySo() {
-    assertThat(testOf("beyond").source(List.of("rot 1 2 0003"))).contains(").beyondRecovery();");
+    assertThat(testOf("beyond").source(List.of("rot 1 2 0003")))
+        .contains("Profile.named(\"beyond\").faults().only(");
   }
 
   @Test

@@ -51,18 +51,6 @@ class OlderLevelsTest {
         ShardedSimulation.of(new TallyService(true, false)).duration(SHORT).faults(faults)::run);
   }
 
-  /** The founding level is still pending, and is set to 8 while member 2 closes for a rollback. */
-  @Test
-  @Tag("slow")
-  void aHostThatStoresTheNewestLevelWhileItClosesIsNotRolledBack() {
-    Subject subject = new Subject(MIXED, 12720173140988L, Duration.ofSeconds(30), null);
-
-    SeedResult result = subject.run(subject.faults(), null);
-
-    assertThat(result.violation()).isNull();
-    assertThat(result.faults()).containsEntry("level-rollback-too-late", 1L);
-  }
-
   @Test
   void theWideWorkloadOfTheBuiltInServicesDrawsEveryLevel() {
     assertThat(

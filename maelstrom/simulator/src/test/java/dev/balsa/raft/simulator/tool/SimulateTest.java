@@ -153,7 +153,8 @@ class SimulateTest {
     assertThat(simulate((common + 30).split(" "))).isZero();
     String alone = withoutTimes(out.toString());
     assertThat(simulate((common + "30 --jobs 3").split(" "))).isZero();
-    assertThat(withoutTimes(out.toString())).isEqualTo(alone).hasLineCount(31);
+    assertThat(withoutTimes(out.toString())).isEqualTo(alone);
+    assertThat(alone.lines().filter(line -> !line.startsWith("excused in "))).hasSize(31);
 
     String resume = " --resume " + directory.resolve("state");
     assertThat(simulate((common + 10 + resume).split(" "))).isZero();
