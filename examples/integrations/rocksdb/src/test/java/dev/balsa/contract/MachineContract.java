@@ -175,7 +175,8 @@ public abstract class MachineContract<
   @Tag("slow")
   void aStateCheckIsSilentThroughARestartAndAnInstallAndFindsAnEdit() throws Exception {
     // Strict mode would refuse the edit.
-    try (ManualCluster<Long> cluster = new ManualCluster<>(root, this::machine, options -> options.strict(false))) {
+    try (ManualCluster<Long> cluster =
+        new ManualCluster<>(root, this::machine, options -> options.strict(false))) {
       RaftNode<Applied<Long>> leader = cluster.node(1);
       TypedClient<Visit, Long> client = TypedClient.of(Visit.CODEC, leader);
       cluster.await(client.proposeOnce("a", ALICE));

@@ -347,7 +347,7 @@ class TornWriteTest {
     SimulatedFileSystem disk = write.storing(kind.syncsTwice() ? 'R' : 'F');
     files(disk, ".tmp").forEach(disk::remove);
     disk.limitCapacity(disk.usedBytes() + SECTOR);
-    long neededBytes = write.sectors() * SECTOR + config(disk).segmentBytes();
+    long neededBytes = (long) write.sectors() * SECTOR + config(disk).segmentBytes();
     for (int start = 0; start < 2; start++) {
       assertThatThrownBy(() -> start(disk))
           .hasMessageContaining("needs " + neededBytes + " free bytes")
