@@ -21,6 +21,7 @@ import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
 import java.io.IOException;
 import java.math.BigDecimal;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -29,6 +30,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.TimeZone;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.h2.util.DateTimeUtils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -177,6 +179,33 @@ class DefaultModeTest {
       assertThat(joined.read(prices -> prices.seen("1")).get()).containsExactly(NOON_IN_TOKYO);
       assertThat(GroupSettings.of(node).isStrict()).isFalse();
     }
+  }
+
+  @Test
+  void anImportOfAnOlderGroupsDatabaseKeepsTheMeaningOfItsRows() throws Exception {
+    start(SqlDatabase.sqlite(), PRICES, options -> options.strict(false));
+    group.execute("19.90").get();
+    stop();
+    Path source;
+    try (Stream<Path> files = Files.walk(root.resolve("machine1"))) {
+      source =
+          files
+              .filter(file -> file.endsWith(SqlDatabase.sqlite().fileName))
+              .findAny()
+              .orElseThrow();
+    }
+    try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + source);
+        Statement statement = connection.createStatement()) {
+      // Below feature level 3, a group has recorded neither settings nor a level.
+      statement.execute("DELETE FROM balsa_sessions");
+    }
+    group =
+        builder(2, address)
+            .bootstrapFromState(Members.of("2=" + address), source)
+            .startWith(new Prices(SqlDatabase.sqlite(), PRICES), TypedGroup::of);
+    group.execute("1").get();
+
+    assertThat(seen("19.90")).containsExactly(NOON_IN_TOKYO);
   }
 
   @Test

@@ -227,7 +227,9 @@ public final class GroupStart {
       requireOwnDirectory(context, id, core.status().membership());
     }
 
-    if (origin.hasState()
+    // A database with a higher index has run commands in another group, and keeps that one's mode.
+    boolean isForeignData = origin.hasState() && log.snapshot().index() == 1;
+    if (isForeignData
         && context.mode.isStrictForNewGroups()
         && isYoung(core.status().membership())) {
       Optional.ofNullable(machine.control())
