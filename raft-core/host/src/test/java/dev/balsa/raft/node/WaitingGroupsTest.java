@@ -127,7 +127,8 @@ class WaitingGroupsTest {
   @Test
   void aRepairedHostDoesNotHelpToFoundAGroupThatAnUnknownFounderHolds() {
     repair.write(1);
-    cluster.join(4);
+    MajorityFounding.allow(cluster.join(4).host, 8);
+    MajorityFounding.allow(cluster.member(2).host, 8);
     RaftNode<Integer> survivor = foundWithFour(4);
     foundWithFour(2);
     cluster.tickUntil(() -> survivor.status().hardState().commit() > 0);

@@ -49,7 +49,7 @@ class ProposerTest {
           NodeListener.NONE);
   private final RawNode raw =
       new RawNode(
-          RaftConfig.builder(SELF).build(),
+          RaftConfig.builder(SELF).bootEpoch(1).build(),
           RecoveredLog.fresh(SnapshotMetadata.bootstrap(Members.of("1=a", "2=b").membership())),
           0,
           this::trace);
