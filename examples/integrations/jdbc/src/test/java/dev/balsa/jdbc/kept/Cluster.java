@@ -14,6 +14,7 @@ import dev.balsa.raft.diagnosis.Problem;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.Agent;
+import dev.balsa.raft.node.MajorityFounding;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
@@ -44,6 +45,8 @@ final class Cluster implements AutoCloseable {
 
   /** For the following starts. */
   Consumer<NodeOptions.Builder> options = NodeOptions.Builder::preset;
+
+  boolean isFoundedByMajority;
 
   final Map<Long, TypedMachine<String, Long>> machines = new TreeMap<>();
   private final Map<Long, RaftNode<Applied<Long>>> nodes = new TreeMap<>();
@@ -92,6 +95,9 @@ final class Cluster implements AutoCloseable {
             .transport(transport)
             .options(options)
             .build();
+    if (isFoundedByMajority) {
+      MajorityFounding.allow(host, 1);
+    }
     try {
       nodes.put(id, id <= 3 ? host.group(1, machine, FOUNDERS) : host.join(1, machine, FOUNDERS));
       host.start();

@@ -145,8 +145,9 @@ class WrongBuildTest extends Shops {
 
   @Test
   void aLateFounderGetsTheLogOfAGroupThatCannotMakeCheckpoints() throws IOException {
-    // The preset and replicated time wait for all founders.
-    cluster.options = options -> {};
+    // Strict mode and replicated time wait for all founders.
+    cluster.options = options -> options.strict(false);
+    cluster.isFoundedByMajority = true;
     String source = SOURCE.formatted(1).replace("Timed, ", "").replace("now()", "Instant.EPOCH");
     Build untimed = withSchema(builds.compile(source));
     cluster.start(1, machine(untimed));

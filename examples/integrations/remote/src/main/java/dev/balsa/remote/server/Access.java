@@ -27,7 +27,6 @@ import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -128,7 +127,8 @@ final class Access implements ServerInterceptor {
       return new CallerIdentity(
           callers.apply(certificate),
           Session.Owner.of(ownerNameOf(certificate), share, false),
-          new RevocationCheck(Objects.requireNonNull(portTls).clients(), chain));
+          // The warm-up has a TLS connection, and no port.
+          portTls == null ? null : new RevocationCheck(portTls.clients(), chain));
     } catch (SSLPeerUnverifiedException | CertificateParsingException e) {
       throw new IllegalStateException("the handshake requires a valid client certificate", e);
     }

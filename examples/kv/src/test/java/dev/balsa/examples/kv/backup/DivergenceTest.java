@@ -264,7 +264,7 @@ class DivergenceTest {
     for (int i = 0; i < 200; i++) {
       put(first, "k" + i % 7, "" + i);
     }
-    HashKVRequest at = HashKVRequest.newBuilder().setRevision(1_000_000_150).build();
+    HashKVRequest at = HashKVRequest.newBuilder().setRevision(1_000_000_000_150L).build();
     int hash = MaintenanceGrpc.newBlockingStub(first).hashKV(at).getHash();
     for (int member = 1; member <= 3; member++) {
       ManagedChannel channel = to(members, member);

@@ -121,8 +121,8 @@ class RestartedMemberTest {
     try (Wal wal =
         Wal.open(WalConfig.of(directory.resolve("member-1")).withSegmentBytes(1 << 20))) {
       RecoveredLog log = wal.recover(KvMember.GROUP);
-      HardState state =
-          new HardState(log.hardState().term(), log.hardState().votedFor(), log.lastIndex());
+      // A term that no other member has, so that this log wins the next election.
+      HardState state = new HardState(log.hardState().term() + 2, 0, log.lastIndex());
       Entry entry =
           Entry.of(new EntryId(state.term(), log.lastIndex() + 1), EntryType.NORMAL, command);
       wal.write(
