@@ -115,10 +115,7 @@ public final class TimeStamper implements GroupPart {
   @Override
   public void onStatus(Status status) {
     time.observe();
-    hasExactDeadlines =
-        hasExactDeadlines
-            || (EXACT_DEADLINES.isOn(status.membership().featureLevel())
-                && status.membership().id().index() <= status.hardState().commit());
+    noteLevel(status);
     if (announcedTerm != status.hardState().term()
         && status.role() != RoleType.LEADER
         && hasLevel(status)) {
@@ -128,6 +125,13 @@ public final class TimeStamper implements GroupPart {
         polls.announce(leader.memberId());
       }
     }
+  }
+
+  private void noteLevel(Status status) {
+    hasExactDeadlines =
+        hasExactDeadlines
+            || (EXACT_DEADLINES.isOn(status.membership().featureLevel())
+                && status.membership().id().index() <= status.hardState().commit());
   }
 
   private @Nullable Refusal beforeProposal() {
@@ -255,7 +259,13 @@ public final class TimeStamper implements GroupPart {
   /** The leader's clock; null while it may not stamp. */
   private @Nullable QuorumClock knownTime(Status status) {
     QuorumClock current = clockOf(status);
-    return hasLevel(status) && current.update(status) ? current : null;
+    boolean isKnown = hasLevel(status) && current.update(status);
+    noteLevel(status);
+    // Before the level is committed the entry could not be exact. A member that lacks the code of
+    // the group's version would pass it, and miss the deadline that the others fire there.
+    boolean awaitsLevel =
+        !hasExactDeadlines && EXACT_DEADLINES.isOn(status.membership().featureLevel());
+    return isKnown && !awaitsLevel ? current : null;
   }
 
   private QuorumClock clockOf(Status status) {
