@@ -64,6 +64,8 @@ class StatusTest {
   void followsOneGroupFromHealthToSilence() throws Exception {
     cluster.start(directory, 3, false, server -> server.authorizer(Authorizer.ALLOW_ALL));
     awaitProblems();
+    admin("raise-version 2 --yes").exits(0);
+    awaitValue(() -> admin("status").out(), out -> !out.contains("raise-version"));
     assertThat(admin("status").exits(0).out())
         .isEqualToIgnoringNewLines(
             "healthy: 3 of 3 hosts answer, and run 1 group; the service tolerates 1 failure");
