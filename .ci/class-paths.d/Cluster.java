@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package consumer;
 
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.netty.tls.Certificates;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.RaftNodeBuilder;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
@@ -103,6 +106,8 @@ public final class Cluster {
     RaftNode<String> one = start(1);
     RaftNode<String> two = start(2);
     retry(() -> two.propose("first".getBytes()).get());
+    Member third = Member.of(3, "n3.balsa.test:" + ports[2]);
+    retry(() -> one.requestMembershipChange(MembershipChange.none().addLearner(third)).get());
     for (RaftNode<String> node : List.of(one, two)) {
       // A new leader keeps its log for an election timeout, in case the third member is alive.
       do {
@@ -131,19 +136,16 @@ public final class Cluster {
     }
     NettyTransport transport = (certificates == null ? builder : builder.tls(certificates)).build();
     transports.add(transport);
-    RaftNode<String> node =
+    RaftNodeBuilder<String> member =
         RaftNode.<String>builder()
             .self(id)
             .storage(Wal.in(WalConfig.of(directory.resolve("n" + id)).withSegmentBytes(1 << 20)))
             .transport(transport)
             .stateMachine(machine)
-            .options(options -> options.tick(Duration.ofMillis(30)).trailingEntries(0))
-            .bootstrap(
-                Members.of(
-                    "1=n1.balsa.test:" + ports[0],
-                    "2=n2.balsa.test:" + ports[1],
-                    "3=n3.balsa.test:" + ports[2]))
-            .start();
+            .options(options -> options.tick(Duration.ofMillis(30)).trailingEntries(0));
+    String first = "n1.balsa.test:" + ports[0];
+    Members founders = Members.of("1=" + first, "2=n2.balsa.test:" + ports[1]);
+    RaftNode<String> node = (id <= 2 ? member.bootstrap(founders) : member.join(first)).start();
     nodes.add(node);
     return node;
   }

@@ -95,6 +95,8 @@ public final class Merge {
     names.stream()
         .filter(name -> files.contains(topLevel(name)))
         .filter(name -> listed.stream().noneMatch(entry -> isPartOf(name, entry)))
+        // Two initializers would give an enum two objects for each constant.
+        .filter(name -> differs(name) || !isEnum(name))
         .forEach(changed::add);
     unmixed.forEach(name -> System.out.println("not mixed, as listed: " + name.replace('/', '.')));
   }
@@ -103,6 +105,10 @@ public final class Merge {
     ClassNode before = requireNonNull(Bytecode.read(old, name, SKIP_DEBUG));
     ClassNode now = Bytecode.read(NEW, name, SKIP_DEBUG);
     return now == null || !Arrays.equals(Bytecode.bytes(before), Bytecode.bytes(now));
+  }
+
+  private boolean isEnum(String name) {
+    return requireNonNull(Bytecode.read(old, name, SKIP_DEBUG)).superName.equals("java/lang/Enum");
   }
 
   private static String topLevel(String name) {

@@ -11,7 +11,8 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Knows the release of the simulated process that is running. The merged classes call it. Outside a
- * process, as in the simulator's own use of the library, the release is the new one.
+ * process, as in the simulator's own use of the library, the release is the new one, unless all
+ * processes are old: the simulator builds their options, whose defaults can differ.
  *
  * <p><b>Threads.</b> One simulation at a time in a JVM.
  */
@@ -35,7 +36,7 @@ public final class Releases {
 
   private static final Map<Machine, Start> latestStarts = new HashMap<>();
   private static final Deque<Boolean> callers = new ArrayDeque<>();
-  private static boolean isOld;
+  private static boolean isOld = MODE.equals("old");
 
   private Releases() {}
 

@@ -239,6 +239,22 @@ class TornEntriesTest {
     assertThat(grants(voter, false, BEFORE, LAST)).isTrue();
   }
 
+  /** It could not campaign in the candidate's place, so its refusal would block the group. */
+  @Test
+  void aMemberThatVotesOnlyInItsSuffixDoesNotRefuseForThatConfiguration() {
+    Membership grown = TestNode.voters(1, 2, 3, 4);
+    TestNode added =
+        TestNode.member(4, 3)
+            .hardState(2, 0, 1)
+            .entries(
+                TestNode.entry(1, 1),
+                TestNode.entry(2, 2),
+                TestNode.entry(2, 3),
+                Entry.of(LAST, EntryType.CONFIGURATION, MembershipCodec.encode(grown)))
+            .start();
+    assertThat(grants(tear(added), false, BEFORE, TORN)).isTrue();
+  }
+
   /** Its directory is the one that the group relies on, so it has never acknowledged an entry. */
   @Test
   void aVoterWithAnEmptyLogAgreesUnlessItReplacesALostDirectory() {

@@ -95,7 +95,7 @@ public final class Repairs {
   }
 
   /** What a plain power cut leaves must raise no alarm about the disk. */
-  private static boolean isCorruption(RepairStatus status) {
+  private boolean isCorruption(RepairStatus status) {
     return !status.problem().equals(Runbook.TORN_WRITE.toString());
   }
 
