@@ -40,18 +40,11 @@ class GatedFeatureTest {
 
   /** Their public constants must be compile-time constants. The tests below check the values. */
   private static final Set<String> WITH_PUBLIC_CONSTANT =
-      Set.of(
-          "HostSettings.java",
-          "LeaseReads.java",
-          "MachineControl.java",
-          "Marker.java",
-          "MemberQueries.java",
-          "MigrationControl.java",
-          "Withdrawals.java");
+      Set.of("HostSettings.java", "LeaseReads.java", "Marker.java");
 
   @Test
   void aFeatureIsOnFromItsLevel() {
-    assertThat(Stream.of(-1, 0, 4, 5, 6).filter(GatedFeature.ORDERED_SESSIONS::isOn))
+    assertThat(Stream.of(-1, 0, 4, 5, 6).filter(GatedFeature.MIGRATION_HASHES::isOn))
         .containsExactly(5, 6);
   }
 
@@ -64,14 +57,8 @@ class GatedFeatureTest {
   }
 
   @Test
-  void thePublicConstantsAgreeWithTheTable() {
+  void theMarkersConstantAgreesWithTheTable() {
     assertThat(GatedFeature.CHECKPOINTS.level()).isEqualTo(Marker.FEATURE_LEVEL);
-    assertThat(GatedFeature.LEASE_READS.level()).isEqualTo(LeaseReads.FEATURE_LEVEL);
-    assertThat(GatedFeature.REPLICATED_TIME.level()).isEqualTo(MachineControl.FEATURE_LEVEL);
-    assertThat(GatedFeature.APPLICATION_VERSIONS.level()).isEqualTo(MachineControl.FEATURE_LEVEL);
-    assertThat(GatedFeature.MEMBER_QUERIES.level()).isEqualTo(MemberQueries.FEATURE_LEVEL);
-    assertThat(GatedFeature.WITHDRAWALS.level()).isEqualTo(Withdrawals.FEATURE_LEVEL);
-    assertThat(GatedFeature.MIGRATIONS.level()).isEqualTo(MigrationControl.FEATURE_LEVEL);
   }
 
   @Test
@@ -81,7 +68,7 @@ class GatedFeatureTest {
                 "members.featureLevel() >= 4",
                 "level == 2",
                 "levels.own()\n    < 3",
-                "peers.supportsLevel(own.to(), 1)",
+                "node.raiseFeatureLevelTo(9)",
                 "int HASH_LEVEL = 5;"))
         .allMatch(BARE_LEVEL.asPredicate());
   }
@@ -93,7 +80,7 @@ class GatedFeatureTest {
     for (Path file : sources) {
       String text = Files.readString(file);
       if (WITH_PUBLIC_CONSTANT.contains(file.getFileName().toString())) {
-        text = text.replace("int FEATURE_LEVEL =", "");
+        text = text.replace("FEATURE_LEVEL =", "");
       }
       if (text.contains("evel") || text.contains("LEVEL")) {
         BARE_LEVEL.matcher(text).results().forEach(use -> found.add(file + ": " + use.group()));

@@ -76,8 +76,7 @@ final class IncarnationBinding {
             member.memberId().incarnation() == 0
                 ? member.bound(incarnationOf(member.id()))
                 : member);
-    int level = Math.max(membership.featureLevel(), raft.settings().foundingFeatureLevel());
-    return membership.withMembers(members).withFeatureLevel(level);
+    return membership.withMembers(members);
   }
 
   private long incarnationOf(long id) {

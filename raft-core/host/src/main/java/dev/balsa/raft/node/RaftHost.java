@@ -606,7 +606,8 @@ public final class RaftHost implements AutoCloseable {
     /**
      * For tests of upgrades: the host supports no higher feature level, like an older release. It
      * reports this level to its peers, founds groups at no higher one, prevents a raise beyond it,
-     * and does not start a group that is above it. The default is {@link #supportedFeatureLevel}.
+     * and does not start a group that is above it. With a limit below 8, it writes the rules of that
+     * level into the log, and hosts without the limit refuse it. The default is {@link #supportedFeatureLevel}.
      *
      * @throws InvalidOptionException unless the level is 0 to {@link #supportedFeatureLevel}
      */
@@ -685,6 +686,12 @@ public final class RaftHost implements AutoCloseable {
                 + options.applyThreads()
                 + "), because a state machine that blocks the loop stalls all its groups; turn off"
                 + " one of the two");
+      }
+      if (!transport.carriesMemberQueries()) {
+        // Members compare their logs with it after a start, and agree on settings and skips.
+        throw new IllegalArgumentException(
+            "the transport %s does not carry the message MemberQuery, which feature level 8 needs; make it deliver that message, and return true from carriesMemberQueries()"
+                .formatted(transport.getClass().getName()));
       }
       requireCarried("maxCommandBytes", (long) options.maxCommandBytes() + Entry.OVERHEAD_BYTES);
       requireCarried("maxBytesPerAppend", options.maxBytesPerAppend());

@@ -207,9 +207,8 @@ public interface Transport extends AutoCloseable {
   }
 
   /**
-   * Whether this transport carries {@link dev.balsa.raft.message.MemberQuery}; false by default. If
-   * not, a leader does not learn what its followers have applied, and promotes a learner once it
-   * has stored the log. Called by any thread.
+   * Whether this transport carries {@link dev.balsa.raft.message.MemberQuery}; false by default. A
+   * host refuses to start on one that does not. Called by any thread.
    */
   default boolean carriesMemberQueries() {
     return false;
@@ -295,8 +294,7 @@ public interface Transport extends AutoCloseable {
     }
 
     /**
-     * The level of a peer whose transport does not carry it. Such a peer is accepted, but the
-     * feature level cannot be raised while it is a member.
+     * The level of a peer whose transport does not carry it. Such a peer is refused.
      */
     public static final int UNKNOWN_FEATURE_LEVEL = -1;
 

@@ -35,6 +35,11 @@ final class DirectNetwork {
         }
       }
 
+    @Override
+    public boolean carriesMemberQueries() {
+      return true;
+    }
+
       @Override
       public void flush() {}
 

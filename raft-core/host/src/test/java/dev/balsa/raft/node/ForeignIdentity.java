@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
+import dev.balsa.raft.spi.DirectoryState;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.IndexRange;
 import dev.balsa.raft.model.RecoveredLog;
@@ -37,6 +38,16 @@ record ForeignIdentity(LogEngine log, LogIdentity identity, int maxEntryBytes)
   @Override
   public List<Entry> read(long group, IndexRange range, int maxBytes) throws IOException {
     return log.read(group, range, maxBytes);
+  }
+
+  @Override
+  public DirectoryState directoryState() throws IOException {
+    return log.directoryState();
+  }
+
+  @Override
+  public void store(DirectoryState state) throws IOException {
+    log.store(state);
   }
 
   @Override

@@ -102,12 +102,12 @@ public final class Configurations {
     }
   }
 
-  /** A new group's first entry only adds the founding id, so no quorum changes. */
+  /** A new group's first entry only adds the founding id and a level, so no quorum changes. */
   private boolean isFounding(Membership previous, Membership next) {
     return next.id().index() == firstIndex
         && !next.founding().isNone()
-        && next.withLevelPending(false)
-            .equals(previous.withFounding(next.founding()).at(next.id()));
+        && next
+            .equals(previous.withFounding(next.founding()).withFeatureLevel(next.featureLevel()).at(next.id()));
   }
 
   public void onTurn(Observed member, NodeView view) {

@@ -91,12 +91,6 @@ public final class NodeView implements TraceSink {
     return entry.index() < firstIndex || (holds(entry) && !corrupt.get().contains(entry));
   }
 
-  /** Whether its log holds a corrupt entry above this index that it has applied. */
-  boolean hasAppliedCorruptAfter(long index) {
-    return corrupt.get().stream()
-        .anyMatch(entry -> entry.index() > index && entry.index() <= applied && !hasIntact(entry));
-  }
-
   private boolean holds(EntryId entry) {
     long found = -1;
     for (EntryId run : termRuns) {

@@ -55,20 +55,9 @@ public final class Replication {
   /** By leader and id; null for who is no member, or has said what cannot be true. */
   private final PerMember<Follower[]> followers = new PerMember<>();
 
-  private Predicate<Observed> isExcused = leader -> false;
-
   Replication(Verdict verdict, NodeOptions options) {
     this.verdict = verdict;
     this.silentTicks = (long) SILENT_ELECTIONS * options.electionTicks();
-  }
-
-  /**
-   * Sets who decides about a leader at feature level 0 whose own copy of an applied entry is
-   * corrupt, and which is silent to a follower that needs it. It cannot ask a peer for the entry,
-   * so it can go on only if its state machine can write a snapshot.
-   */
-  public void excuseCorruptLeaderIf(Predicate<Observed> excuse) {
-    isExcused = excuse;
   }
 
   public void onRoleChanged(Observed member, NodeView before, TraceEvent.RoleChanged now) {
@@ -116,17 +105,11 @@ public final class Replication {
       onAnswer(all[(int) answer.from()], answer);
     } else if (message instanceof HeartbeatResponse answer
         && answer.term() == before.term()
-        && isNeglected(all[(int) answer.from()], answer, before)
-        && !(lacksEntryFor(all[(int) answer.from()], before) && isExcused.test(member))) {
+        && isNeglected(all[(int) answer.from()], answer, before)) {
       verdict.violated(
           Property.PROGRESS,
           member + " sends nothing more to " + answer.from() + ", which lives and is behind");
     }
-  }
-
-  private static boolean lacksEntryFor(Follower follower, NodeView leader) {
-    return !ENTRY_REPAIR.isOn(leader.membership().featureLevel())
-        && leader.hasAppliedCorruptAfter(follower.acknowledged);
   }
 
   private static void onAnswer(Follower follower, AppendEntriesResponse answer) {

@@ -316,7 +316,6 @@ public final class Operator<R> {
             && forwarding.oneIn(2)
             && other.isRunning()
             && !other.isPaused()
-            && plan.from().featureLevel() > 0
             && plan.from().contains(other.id());
     SimulatedMember<R> member = forward ? other : leader;
     Request request = new Request(plan, member.view());
@@ -430,23 +429,10 @@ public final class Operator<R> {
     if (leader != null && !leader.isPaused()) {
       maybeLeaveJoint(leader);
       maybeRepair(leader);
-      if ((world.repairs() && level == 0)
-          || (level < MachineControl.FEATURE_LEVEL && usesTimeOrVersions(leader))) {
-        world.levels().maybeRaise(leader, leader.node());
-      }
     }
     if (world.repairs()) {
       world.members().forEach(member -> member.disk().noticeRepair());
     }
-  }
-
-  private static boolean usesTimeOrVersions(SimulatedMember<?> member) {
-    return member.isUp()
-        && member
-            .machine()
-            .machineControl()
-            .filter(control -> control.usesTime() || control.supportedVersion() > 1)
-            .isPresent();
   }
 
   private void maybeRetire(SimulatedMember<R> member) {

@@ -70,13 +70,6 @@ public record RepairOracle(World<?> world) {
           return false;
         }
       }
-      // At level 0 only a leader supplies entries, and a member that lacks one does not campaign.
-      if (!ENTRY_REPAIR.isOn(world.configuration().featureLevel())
-          && !disk.unfinished().containsAll(disk.corrupt())
-          && sources.stream().noneMatch(source -> source.mayLead(disk))) {
-        world.marks().on(Excuse.LEVEL_0_ENTRIES);
-        return false;
-      }
     }
     return true;
   }
@@ -162,10 +155,15 @@ public record RepairOracle(World<?> world) {
         world.bootstrap().membership(), id -> id == member.id() || isBlank(world.member(id)));
   }
 
+  private static boolean allowsReplacement(Membership membership) {
+    return MEMBER_REPLACEMENT.isOn(membership.featureLevel())
+        && membership.members().stream().anyMatch(each -> each.memberId().incarnation() != 0);
+  }
+
   private static boolean isBlank(SimulatedMember<?> founder) {
     MemberRepair repair = founder.repair();
     return repair.takesItselfForNew()
         || repair.isOlderCopy()
-        || (!founder.observed().isLater() && lastConfigurationOf(founder).featureLevel() == 0);
+        || (!founder.observed().isLater() && !allowsReplacement(lastConfigurationOf(founder)));
   }
 }

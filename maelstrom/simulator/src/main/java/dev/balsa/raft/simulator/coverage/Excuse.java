@@ -14,9 +14,6 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public enum Excuse {
   COPY_EMPTIED(OPERATOR, "an undetectable older copy was emptied before it voted"),
-  LEVEL_0_ENTRIES(OPERATOR, "at feature level 0 no member that may lead has the corrupt entries"),
-  LEVEL_0_LEADER(
-      OPERATOR, "at feature level 0 a leader with a database could not send a corrupt entry"),
   CONFIGURATION_LOST(
       OPERATOR, "a member lost the configuration that allows its repair, and stopped"),
   RESTORE_WITHDRAWN(OPERATOR, "a restart withdrew a restore request that no voter could answer"),

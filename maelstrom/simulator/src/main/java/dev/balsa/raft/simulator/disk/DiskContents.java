@@ -98,11 +98,6 @@ public record DiskContents(
     return hasSnapshot && corrupt.isEmpty();
   }
 
-  /** Whether it is intact, and recent enough for the other's vote. */
-  public boolean mayLead(DiskContents other) {
-    return isIntact() && lastId().isAtLeast(other.lastId());
-  }
-
   private EntryId lastId() {
     return log.idAt(log.lastIndex());
   }

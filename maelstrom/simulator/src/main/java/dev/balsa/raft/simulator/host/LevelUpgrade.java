@@ -28,13 +28,15 @@ import org.jspecify.annotations.NullMarked;
  * rises too early. Without {@link #startAt}, all hosts support the newest level and nothing
  * happens.
  *
- * <p>The hosts restart one at a time without the limit. Half of the seeds first upgrade and roll
- * back all hosts. The raise is requested at a random time from the last upgrade's start on, so some
- * requests come too early. A quarter of the seeds never request it.
+ * <p>From the previous level, the hosts restart one at a time without the limit, and half of the
+ * seeds first upgrade and roll back all hosts. From a lower one they restart together, and must
+ * lift their groups to the previous level. The raise is requested at a random time from the last
+ * upgrade's start on, so some requests come too early. A quarter of the seeds never request it.
  */
 @NullMarked
 public final class LevelUpgrade {
   private static final int NEWEST = RaftHost.supportedFeatureLevel();
+  private static final int PREVIOUS = NEWEST - 1;
 
   /**
    * In election timeouts. A request that waits for a member takes one, and delays other changes.
@@ -96,16 +98,13 @@ public final class LevelUpgrade {
     count("feature-level-" + older, 0);
     roundNanos = durationNanos / 8;
     Runnable first =
-        random.oneIn(2) ? this::upgrade : () -> deploy(NEWEST, () -> deploy(older, this::upgrade));
+        older < PREVIOUS || random.oneIn(2) ? this::upgrade : () -> deploy(NEWEST, () -> deploy(older, this::upgrade));
     cluster.scheduleIfOpen(random.between(roundNanos, 3 * roundNanos), first);
   }
 
   private void upgrade() {
     deploy(NEWEST, () -> {});
-    // The sharded workload's resizes and migrations cannot end without these features.
-    boolean needsRaise =
-        cluster.has(Feature.SHARDS) && !(CHOSEN_GROUP_SIZES.isOn(older) && MIGRATIONS.isOn(older));
-    if (needsRaise || !random.oneIn(4)) {
+    if (!random.oneIn(4)) {
       cluster.schedule(random.between(0, 3 * roundNanos), this::raise);
     }
   }
@@ -113,7 +112,7 @@ public final class LevelUpgrade {
   private void deploy(int level, Runnable next) {
     List<Machine> hosts = new ArrayList<>(cluster.allMachines());
     deployed = level;
-    deployNext(hosts, roundNanos / hosts.size(), next);
+    deployNext(hosts, older < PREVIOUS ? 0 : roundNanos / hosts.size(), next);
   }
 
   private void deployNext(List<Machine> left, long maxPauseNanos, Runnable next) {
@@ -151,13 +150,13 @@ public final class LevelUpgrade {
     cluster.schedule(cluster.timeouts(RAISE_INTERVAL), this::raise);
   }
 
-  /** The running replicas that a requested raise has not reached. */
+  /** The running replicas that the lift or a requested raise has not reached. */
   public List<String> unraised() {
     List<String> problems = new ArrayList<>();
     for (Machine host : cluster.members()) {
       for (RaftNode<?> node : host.nodes()) {
         int level = node.status().membership().featureLevel();
-        if (mayRaise && level < NEWEST) {
+        if (level < (mayRaise ? NEWEST : Math.min(deployed, PREVIOUS))) {
           problems.add(
               "group %s stays at feature level %s on host %s"
                   .formatted(node.group(), level, host.id()));
@@ -169,7 +168,7 @@ public final class LevelUpgrade {
 
   /** A replica has a new configuration. The leader that appends it is the first. */
   void onConfigured(Machine host, long group, Membership membership) {
-    if (membership.featureLevel() <= older) {
+    if (membership.featureLevel() <= Math.max(older, PREVIOUS)) {
       return;
     }
     // Upgraded hosts that use no level yet rightly found a group at the newest.
@@ -177,7 +176,7 @@ public final class LevelUpgrade {
       cluster.violated(
           Property.OUTCOMES,
           "group %s rose to feature level %s without a raise, which prevents a rollback to level %s"
-              .formatted(group, membership.featureLevel(), older));
+              .formatted(group, membership.featureLevel(), PREVIOUS));
     }
     hasAnyGroupRisen = true;
     maybeCancelRollback(host);
@@ -214,7 +213,7 @@ public final class LevelUpgrade {
     return host.node(mainGroup())
         .map(RaftNode::status)
         .map(Status::membership)
-        .filter(members -> members.isBound() && !members.isLevelPending())
+        .filter(members -> members.isBound())
         .filter(members -> !members.members().isEmpty())
         .isPresent();
   }

@@ -135,13 +135,6 @@ public final class LocalCluster<C, R, M extends TypedMachine<C, R>> implements A
     for (long id = 1; id <= size; id++) {
       var unused = read(id, machine -> true);
     }
-    // The level is set only once all founders have answered. A test that stopped one before that
-    // would leave the group without replicated time and strict mode.
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
-    while (runs.values().stream()
-        .anyMatch(run -> run.node().status().membership().featureLevel() == 0)) {
-      pause(deadline, "the members have not agreed on a feature level", null);
-    }
   }
 
   /**

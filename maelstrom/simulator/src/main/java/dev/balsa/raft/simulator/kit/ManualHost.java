@@ -131,6 +131,11 @@ final class ManualHost {
     public void send(long group, Message message) {}
 
     @Override
+    public boolean carriesMemberQueries() {
+      return true;
+    }
+
+    @Override
     public void flush() {}
 
     @Override

@@ -59,11 +59,14 @@ record Subject(Profile profile, long seed, Duration duration, @Nullable UserCode
     return isWide() ? profile.faults().wide().fromFeatureLevel(drawLevel()) : profile.faults();
   }
 
-  /** A third of those seeds start at an older feature level that has what their service needs. */
+  /** A third of those seeds start at an older feature level that has what their service needs, half of them at the previous one. */
   private int drawLevel() {
     SeededRandom random = SeededRandom.ofSeed(seed).fork("first feature level");
     int newest = RaftHost.supportedFeatureLevel();
-    return random.oneIn(3) ? (int) random.between(lowestLevel(), newest - 1) : newest;
+    if (!random.oneIn(3)) {
+      return newest;
+    }
+    return random.oneIn(2) ? newest - 1 : (int) random.between(lowestLevel(), newest - 1);
   }
 
   private int lowestLevel() {

@@ -185,7 +185,7 @@ public final class GroupApplier<R> {
 
   /** Applies these entries; {@code awaited} says who waits for which, null if nobody. */
   void apply(List<Entry> entries, Proposal<R>[] awaited) {
-    if (machine.given == 0 && durable == null && health.canHalt() && machine.skipper() != null) {
+    if (machine.given == 0 && durable == null && machine.skipper() != null) {
       machine.loader.keepInitialState();
     }
     machine.given = entries.get(entries.size() - 1).index();

@@ -255,7 +255,7 @@ final class Recovery<R> {
       }
     }
     ApplyFailure found = ApplyFailure.of(skipper, entries, failedIndex, what, cause);
-    if (found == null || !health.mayHalt(driver.status())) {
+    if (found == null) {
       return false;
     }
     // The search for the entry to blame repeats the first attempt.
@@ -292,9 +292,7 @@ final class Recovery<R> {
       return false;
     }
     Entry failed = entries.get((int) (failedIndex - entries.get(0).index()));
-    // A replica that cannot halt would stop, and no skip could follow.
-    return health.mayHalt(driver.status())
-        && claims.isRefuted(failed, Objects.requireNonNull(machine.durable()));
+    return claims.isRefuted(failed, Objects.requireNonNull(machine.durable()));
   }
 
   /** Only a new object can store what the clients were told, so this one applies nothing more. */

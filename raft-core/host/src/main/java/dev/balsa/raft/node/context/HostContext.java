@@ -38,7 +38,7 @@ public final class HostContext {
   public final OwnDirectory directory;
   public final Meters metrics = new Meters();
   public final AgentThreads threads = new AgentThreads();
-  public final LevelsInUse levels = new LevelsInUse();
+  public final EstablishedGroups established = new EstablishedGroups();
   public final HostState state;
   public final Repairs repairs;
   public final MigrationPause migrationPause;
@@ -136,6 +136,9 @@ public final class HostContext {
   /** The highest feature level that this host supports: the release's, except in tests. */
   public final int maxFeatureLevel;
 
+  /** The lowest level that this host runs a group at: the release's, except in tests. */
+  public final int lowestFeatureLevel;
+
   public final TransferRate checkpointRate;
 
   public final FetchWatch fetchWatch;
@@ -154,6 +157,7 @@ public final class HostContext {
       int backgroundThreads,
       int maxFeatureLevel) {
     this.maxFeatureLevel = maxFeatureLevel;
+    this.lowestFeatureLevel = Math.min(HostSettings.LOWEST_FEATURE_LEVEL, maxFeatureLevel);
     this.backgroundThreads = backgroundThreads;
     this.snapshotPool = backgroundThreads > 1 ? new MailboxPool() : null;
     this.databasePool = backgroundThreads > 1 ? new MailboxPool() : null;
@@ -176,7 +180,7 @@ public final class HostContext {
     this.calls =
         new CallMeters(clock, metrics, identity.member().id(), GroupHealth.CATALOG_GROUP, options);
     this.queries = new Queries(clock, options, GroupHealth.CATALOG_GROUP);
-    this.directory = new OwnDirectory(storage, options.repair(), fetches, loops, levels);
+    this.directory = new OwnDirectory(storage, options.repair(), fetches, loops, established);
     this.gate = new RequestGate(options.inboxCapacity(), options.inboxBytes());
     this.indexReads = new RequestGate(options.inboxCapacity(), 0);
     this.waiters = new RequestGate(options.inboxCapacity(), 0);

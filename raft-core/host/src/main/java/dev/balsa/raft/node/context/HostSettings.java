@@ -12,6 +12,12 @@ public final class HostSettings {
   /** The highest feature level that this release supports. */
   public static final int FEATURE_LEVEL = 9;
 
+  /**
+   * The lowest level that this release runs at: that of the release before it. A group below it is
+   * lifted to it, and a peer that supports less is refused.
+   */
+  public static final int LOWEST_FEATURE_LEVEL = 8;
+
   /** With less, entries that were just written would have to be read back to be applied. */
   private static final long MIN_CACHE_SHARE = 16 << 10;
 

@@ -43,7 +43,6 @@ public final class OwnDirectory {
       "start it on its latest directory; if that is gone, remove the member and add it anew under another id, with an empty directory";
 
   private final LogEngine storage;
-  private final boolean isStored;
   private final boolean isRepairOn;
   private final Set<Long> announced = ConcurrentHashMap.newKeySet();
   private final Mailbox worker;
@@ -62,16 +61,21 @@ public final class OwnDirectory {
   private volatile Runnable proofSearch = () -> {};
 
   OwnDirectory(
-      LogEngine storage, boolean isRepairOn, Mailbox worker, Broadcast loops, LevelsInUse levels) {
-    this.withdrawals = new Withdrawals(this, storage, levels, loops);
+      LogEngine storage, boolean isRepairOn, Mailbox worker, Broadcast loops, EstablishedGroups established) {
+    this.withdrawals = new Withdrawals(this, storage, established, loops);
     this.loops = loops;
     this.worker = worker;
     this.storage = storage;
     this.isRepairOn = isRepairOn;
     try {
       DirectoryState found = storage.directoryState();
-      this.isStored = found != null;
-      this.state = found == null ? DirectoryState.NEW : found;
+      if (found == null) {
+        // After a restart, the member would forget that it is out of date, and what it has skipped.
+        throw new IllegalArgumentException(
+            "the log engine %s keeps no DirectoryState, which feature level 8 needs; implement directoryState() and store(DirectoryState)"
+                .formatted(storage.getClass().getName()));
+      }
+      this.state = found;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -157,9 +161,7 @@ public final class OwnDirectory {
     suspensions.incrementAndGet();
     state = next;
     try {
-      if (isStored) {
-        storage.store(next);
-      }
+      storage.store(next);
       storeFailure = null;
     } catch (IOException e) {
       if (storeFailure == null) {
@@ -191,7 +193,7 @@ public final class OwnDirectory {
 
   /** Whether this member may be replaced under its id. */
   public boolean mayRepair() {
-    return isRepairOn && isStored;
+    return isRepairOn;
   }
 
   /**
@@ -207,7 +209,7 @@ public final class OwnDirectory {
   /** Notes this start, before any peer can see it. */
   public synchronized void onStart() {
     LogIdentity identity = storage.identity();
-    if (!isStored || identity.bootMark() == 0) {
+    if (identity.bootMark() == 0) {
       return;
     }
     state = state.started(Map.of(identity.bootEpoch(), identity.bootMark()));
@@ -273,17 +275,9 @@ public final class OwnDirectory {
     }
   }
 
-  /** Whether the log engine keeps the state over a restart. */
-  public boolean isStored() {
-    return isStored;
-  }
-
   /** Durably replaces the skips of this group; a failure changes nothing. */
   public synchronized void setSkips(long group, List<DirectoryState.Skip> skips)
       throws IOException {
-    if (!isStored) {
-      throw new IOException("the log engine keeps no directory state");
-    }
     List<DirectoryState.Skip> all = new ArrayList<>(state.skips());
     all.removeIf(skip -> skip.group() == group || storage.isDeleted(skip.group()));
     all.addAll(skips);

@@ -30,8 +30,6 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class Withdrawals {
-  public static final int FEATURE_LEVEL = 3;
-
   /**
    * The conditions under which a replica resumes.
    *
@@ -42,23 +40,23 @@ public final class Withdrawals {
 
   private final OwnDirectory directory;
   private final LogEngine storage;
-  private final LevelsInUse levels;
+  private final EstablishedGroups established;
   private final Broadcast loops;
   private final Map<Long, Permit> permits = new ConcurrentHashMap<>();
   private final Map<Long, Contradiction> contradictions = new ConcurrentHashMap<>();
   private final Map<Long, Permit> caughtUp = new ConcurrentHashMap<>();
   private volatile boolean supersedesOtherStarts;
 
-  Withdrawals(OwnDirectory directory, LogEngine storage, LevelsInUse levels, Broadcast loops) {
+  Withdrawals(OwnDirectory directory, LogEngine storage, EstablishedGroups established, Broadcast loops) {
     this.directory = directory;
     this.storage = storage;
-    this.levels = levels;
+    this.established = established;
     this.loops = loops;
   }
 
   /** Not while the host can be rolled back to a release that would let withdrawn replicas vote. */
   public boolean isEnabled() {
-    return directory.isStored() && WITHDRAWALS.isOn(levels.own()) && !storedGroups().isEmpty();
+    return WITHDRAWALS.isOn(established.ownLevel()) && !storedGroups().isEmpty();
   }
 
   /** Whether a finding about one group can leave other groups running. */
@@ -91,8 +89,7 @@ public final class Withdrawals {
 
   /** Whether the directory's finding, if it has one, lets single groups resume. */
   public boolean mayResume() {
-    return directory.isStored()
-        && (!directory.hasFinding() || (directory.isOlderCopy() && isEnabled()));
+    return !directory.hasFinding() || (directory.isOlderCopy() && isEnabled());
   }
 
   /** Null unless the replica is resuming. */
@@ -122,7 +119,7 @@ public final class Withdrawals {
     }
   }
 
-  /** An engine that was written for an earlier release drops the list. */
+  /** Reads the list back, because the store may have failed. */
   private boolean isStored(Set<Long> groups) {
     try {
       DirectoryState stored = storage.directoryState();

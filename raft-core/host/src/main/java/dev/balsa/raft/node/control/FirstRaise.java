@@ -12,7 +12,7 @@ import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
-import dev.balsa.raft.node.context.LevelsInUse;
+import dev.balsa.raft.node.context.EstablishedGroups;
 import dev.balsa.raft.node.context.Poll;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.MachineControl;
@@ -35,9 +35,6 @@ import org.slf4j.LoggerFactory;
 public final class FirstRaise implements GroupPart {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
 
-  /** How long commands wait for a founder that has not reported its feature level. */
-  private static final int LEVEL_TIMEOUTS = 2;
-
   private enum Step {
     MARK,
     POLL,
@@ -55,7 +52,6 @@ public final class FirstRaise implements GroupPart {
   private final Runnable wake;
   private Step step = Step.MARK;
   private long term = -1;
-  private long levelDueAt;
 
   /** Until this index is applied, the log may hold commands that the machine does not show. */
   private long barrier;
@@ -93,20 +89,6 @@ public final class FirstRaise implements GroupPart {
       step = Step.MARK;
       barrier = status.last().index();
       version = Math.min(control.supportedVersion(), polls.migrations.firstRaiseLimit());
-      levelDueAt = group.ticks() + (long) LEVEL_TIMEOUTS * context.options.electionTicks();
-    }
-    Membership members = status.membership();
-    if (!MIGRATIONS.isOn(members.featureLevel())) {
-      boolean isLevelOpen =
-          !LevelsInUse.isDecided(members) || (members.featureLevel() == 0 && !members.isBound());
-      // A command at version 1 would run a frozen copy, or stop a member that has deleted it.
-      if (isLevelOpen && group.ticks() >= levelDueAt && polls.migrations.needsFirstRaise()) {
-        LOG.warn(
-            "group {} is new, and takes no command before it has raised its application version, which needs all founders; start them",
-            group.id());
-        levelDueAt = NEVER;
-      }
-      return isLevelOpen && group.ticks() < levelDueAt;
     }
     // Ahead of the settings, after which the group would no longer look new. The second look at the
     // machine sees what it has applied since the first.

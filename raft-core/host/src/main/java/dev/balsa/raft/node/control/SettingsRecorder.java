@@ -19,7 +19,7 @@ import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
-import dev.balsa.raft.node.context.LevelsInUse;
+import dev.balsa.raft.node.context.EstablishedGroups;
 import dev.balsa.raft.node.context.Poll;
 import dev.balsa.raft.node.context.Topics;
 import dev.balsa.raft.node.sched.HostLogger;
@@ -60,10 +60,11 @@ public final class SettingsRecorder implements GroupPart {
   /** Forwarded commands beyond this are dropped, as the network might drop them. */
   private static final long MAX_HELD_BYTES = 16 << 20;
 
-  /** In election timeouts. The level and the poll take several round trips, which may be slow. */
+  /** In election timeouts. The poll takes several round trips, which may be slow. */
   private static final int HOLD_TIMEOUTS = 10;
 
-  private static final int ABSENT_FOUNDER_TIMEOUTS = 2;
+  /** The same for a group with data, whose members have all just started. */
+  private static final int START_HOLD_TIMEOUTS = 2;
 
   private static final int MAX_PAUSE_TIMEOUTS = 64;
 
@@ -89,7 +90,7 @@ public final class SettingsRecorder implements GroupPart {
   private long heldBytes;
   private boolean holdsOwn;
   private long holdEndsAt;
-  private long foundersDueAt;
+  private long startHoldEndsAt;
 
   /** Whether the group has had no leader that accepted commands since this member started. */
   private boolean isStarting = true;
@@ -149,7 +150,7 @@ public final class SettingsRecorder implements GroupPart {
     if (STRICT_MODE_KEEPS_VALUES.isOn(members.featureLevel())) {
       return true;
     }
-    if (!hasWarnedOfLevel && LevelsInUse.isDecided(members)) {
+    if (!hasWarnedOfLevel && EstablishedGroups.isEstablished(members)) {
       hasWarnedOfLevel = true;
       LOG.warn(
           "member {}: group {} has rows, and stays outside strict mode below feature level {}, because its stored values would change their meaning; run 'balsa-admin raise-level'",
@@ -225,32 +226,14 @@ public final class SettingsRecorder implements GroupPart {
       return false;
     }
     advance(status);
-    Membership members = status.membership();
-    boolean isLevelOpen =
-        !LevelsInUse.isDecided(members) || (members.featureLevel() == 0 && !members.isBound());
-    if (!settings.isNewGroup()) {
-      // All members may have a new schema step, under which a violation would halt them all.
-      isStarting =
-          group.ticks() < Math.min(holdEndsAt, foundersDueAt)
-              && (GROUP_SETTINGS.isOn(members.featureLevel()) || isLevelOpen)
-              && members.members().stream().allMatch(this::isUp);
-      return isStarting;
+    if (settings.isNewGroup()) {
+      return group.ticks() < holdEndsAt;
     }
-    boolean strict = asksForStrict();
-    if (strict && isLevelOpen && context.levels.own() == LevelsInUse.NONE) {
-      // In strict mode, apply can reject. Without settings a rejection would halt every
-      // member, so a cluster's first group waits for its founders, as its first election did.
-      holdEndsAt = group.ticks() + (long) HOLD_TIMEOUTS * context.options.electionTicks();
-      return true;
-    }
-    // An open level needs that of every founder. One that is down is worth a wait for strict mode,
-    // or if other groups are likely to show its level.
-    boolean waitsForAbsent =
-        (strict || GROUP_SETTINGS.isOn(context.levels.own())) && group.ticks() < foundersDueAt;
-    return group.ticks() < holdEndsAt
-        && (GROUP_SETTINGS.isOn(members.featureLevel())
-            || (isLevelOpen
-                && (waitsForAbsent || members.members().stream().allMatch(this::isUp))));
+    // All members may have a new schema step, under which a violation would halt them all.
+    isStarting =
+        group.ticks() < Math.min(holdEndsAt, startHoldEndsAt)
+            && status.membership().members().stream().allMatch(this::isUp);
+    return isStarting;
   }
 
   private boolean isUp(Member member) {
@@ -288,7 +271,7 @@ public final class SettingsRecorder implements GroupPart {
       term = status.hardState().term();
       barrier = status.last().index();
       holdEndsAt = now + (long) HOLD_TIMEOUTS * context.options.electionTicks();
-      foundersDueAt = now + (long) ABSENT_FOUNDER_TIMEOUTS * context.options.electionTicks();
+      startHoldEndsAt = now + (long) START_HOLD_TIMEOUTS * context.options.electionTicks();
     }
     noteChanges(status);
     if (!MemberQueries.isAvailable(status)) {

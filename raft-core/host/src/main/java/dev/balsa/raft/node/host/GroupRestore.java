@@ -68,9 +68,9 @@ record GroupRestore(
     if (context.state.stopping) {
       throw Operation.stopped();
     }
-    if (context.directory.hasFinding() || !GROUP_RECOVERY.isOn(context.levels.own())) {
+    if (context.directory.hasFinding()) {
       throw new IllegalStateException(
-          "restoring a group needs a host at feature level 3 whose directory is not out of date; use another host");
+          "restoring a group needs a host whose directory is not out of date; use another host");
     }
     RecoveredLog old = context.storage.recover(id);
     if (old == null) {
@@ -90,7 +90,7 @@ record GroupRestore(
     EntryId at = new EntryId(term, founding.index());
     Membership alone =
         Membership.bootstrap(List.of(self))
-            .withFeatureLevel(GROUP_RECOVERY.level())
+            .withFeatureLevel(Math.max(part.featureLevel(), context.lowestFeatureLevel))
             .withLeaseReads(part.leaseReads())
             // A copy is another group, whose backups must not pass for the source's.
             .withOrigin(source == id && part.source().isPermanent() ? part.source().origin() : 0)

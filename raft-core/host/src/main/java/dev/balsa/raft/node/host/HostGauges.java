@@ -10,7 +10,7 @@ import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.loop.GroupLoop;
 import dev.balsa.raft.node.metrics.Meters;
 import dev.balsa.raft.node.peers.GroupTable;
-import dev.balsa.raft.node.reconfig.FoundingLevel;
+import dev.balsa.raft.node.reconfig.LevelLift;
 import dev.balsa.raft.spi.MachineControl;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -31,7 +31,7 @@ final class HostGauges {
     meters.leaders.readFrom(running(groups, group -> group.status().role() == RoleType.LEADER));
     meters.groupsWithoutLeader.readFrom(running(groups, group -> group.status().leader() == 0));
     meters.groupsBelowFeatureLevel.readFrom(
-        running(groups, group -> FoundingLevel.isBehind(group.status())));
+        running(groups, group -> LevelLift.isBehind(group.status())));
     meters.applicationVersion.readFrom(
         () ->
             groups.all().stream()

@@ -6,7 +6,7 @@ import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.node.context.HostContext;
-import dev.balsa.raft.node.context.LevelsInUse;
+import dev.balsa.raft.node.context.EstablishedGroups;
 import dev.balsa.raft.node.sched.HostLogger;
 import java.io.IOException;
 import java.util.List;
@@ -17,8 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Adds the stored groups that do not run to the host's {@link LevelsInUse}. Without them, an
- * upgraded host that starts a new group first would pass for a new host.
+ * Adds the stored groups that do not run to the host's {@link EstablishedGroups}. Without them, an upgraded host that starts a new group first would pass for a new host.
  *
  * <p><b>Threads.</b> The log worker; before the host has started, the one that starts groups.
  */
@@ -35,10 +34,10 @@ final class StoredLevels {
     this.isRunning = isRunning;
   }
 
-  /** Reads them once, before the first group starts whose level may not be decided. */
+  /** Reads them once, before the first group starts that may be new. */
   void beforeStart(RecoveredLog log) {
     Membership membership = latest(log);
-    if (hasRead || (LevelsInUse.isDecided(membership) && membership.isBound())) {
+    if (hasRead || (EstablishedGroups.isEstablished(membership) && membership.isBound())) {
       return;
     }
     hasRead = true;
@@ -54,15 +53,15 @@ final class StoredLevels {
   private void read(long id) {
     try {
       Membership membership = latest(context.storage.recover(id));
-      context.levels.record(membership);
-      if (LevelsInUse.isDecided(membership)) {
+      context.established.record(membership);
+      if (EstablishedGroups.isEstablished(membership)) {
         context.mode.onStoredGroup();
       }
     } catch (IOException | RuntimeException e) {
       // One group's log must not keep another from starting.
       LOG.warn(
           "cannot read the feature level of group {}, so it counts as 0: {}", id, e.toString());
-      context.levels.recordOwn(0);
+      context.established.recordOwn(0);
     }
   }
 

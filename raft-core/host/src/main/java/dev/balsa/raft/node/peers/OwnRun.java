@@ -40,11 +40,6 @@ public final class OwnRun {
   /** Set after {@link #isAnnounced}, when the transport has a notice for each known peer. */
   private volatile boolean areNoticesQueued;
 
-  /** The peers that {@link #repeatLevel} has notified in the tick {@code repeatedAt}. */
-  private final Set<Long> repeatedTo = new TreeSet<>();
-
-  private long repeatedAt;
-
   OwnRun(HostContext context, PeerReports reports) {
     this.context = context;
     this.reports = reports;
@@ -73,27 +68,11 @@ public final class OwnRun {
     }
   }
 
-  /** Sends this host's level in use to these peers, unless the announcement is yet to do that. */
-  public void reportLevel(List<Long> peers) {
+  /** Sends this host's level to a candidate, unless the announcement is yet to do that. */
+  public void reportLevel(long candidate) {
     if (isAnnounced) {
-      peers.forEach(this::notice);
-      context.transport.flush();
+      notice(candidate);
     }
-  }
-
-  /** Reports the level again, but once a tick at most: thousands of groups may begin together. */
-  public void repeatLevel(long peer, long tick) {
-    if (isFirstRepeat(peer, tick)) {
-      reportLevel(List.of(peer));
-    }
-  }
-
-  private synchronized boolean isFirstRepeat(long peer, long tick) {
-    if (tick != repeatedAt) {
-      repeatedAt = tick;
-      repeatedTo.clear();
-    }
-    return repeatedTo.add(peer);
   }
 
   /** To be called before any message of this Ready is sent. */
@@ -138,7 +117,7 @@ public final class OwnRun {
             new MemberQuery(
                 route, new RequestId(self.bootEpoch(), 1), false, Topics.RESUMED, mark));
       }
-      int level = context.levels.own();
+      int level = context.established.ownLevel();
       context.transport.send(0, new StartNotice(route, self.bootEpoch(), self.bootMark(), level));
     }
   }

@@ -153,7 +153,7 @@ public final class PeerGate implements Transport.Listener {
     if (message instanceof StartNotice notice) {
       bootEpochs.highest(
           notice.route().from(), new Start(notice.bootEpoch(), notice.bootMark()), List.of());
-      context.levels.recordPeer(notice.route().from(), notice.levelInUse());
+      context.established.recordPeer(notice.route().from(), notice.levelInUse());
       return;
     }
     if (message instanceof LogCheck check) {
@@ -341,6 +341,11 @@ public final class PeerGate implements Transport.Listener {
           self);
       return RefusedHandshake.of(HandshakeRefusal.NOT_FOR_ME);
     }
+    if (handshake.featureLevel() < context.lowestFeatureLevel) {
+      // No group waits for such a peer before it writes what the lowest level allows.
+      refusalLog.warn("refused member {}: {}", from, tooOld(handshake.featureLevel()));
+      return RefusedHandshake.of(HandshakeRefusal.NO_COMMON_VERSION);
+    }
     if (!handshake.to().matches(self) && peers.conflicts().isLoneFounder(groups.all())) {
       // No member of a founding that began here can know an earlier directory of this member.
       context.directory.suspendFor(
@@ -358,7 +363,7 @@ public final class PeerGate implements Transport.Listener {
     // No group runs above this release's level, so only an older peer costs a look at each.
     boolean isOlder = handshake.featureLevel() < context.maxFeatureLevel;
     int required = isOlder ? requiredFeatureLevel(from.id()) : 0;
-    if (handshake.featureLevel() >= 0 && handshake.featureLevel() < required) {
+    if (handshake.featureLevel() < required) {
       // It could not read what the group may have written since the level was raised.
       refusalLog.warn(
           "refused member {}: it supports feature level {} and its group is at level {}; upgrade it",
@@ -384,6 +389,13 @@ public final class PeerGate implements Transport.Listener {
               peers.successors().onAccepted(from.id());
             }));
     return null;
+  }
+
+  private String tooOld(int supported) {
+    return supported == Transport.Handshake.UNKNOWN_FEATURE_LEVEL
+        ? "its handshake has no feature level; make the transport carry Handshake.featureLevel"
+        : "it supports feature level %s, and this release needs %s. Upgrade all members to preview 14 first, or stop them all and start them with this release"
+            .formatted(supported, context.lowestFeatureLevel);
   }
 
   /** Refuses a directory that lacks what its id has promised. */

@@ -144,8 +144,7 @@ public final class MembershipChanges {
     if (current != null && needsCheck) {
       return isRoutine(current.request);
     }
-    return status.membership().id().index() > status.hardState().commit()
-        || FoundingLevel.awaitsBinding(status.membership());
+    return status.membership().id().index() > status.hardState().commit();
   }
 
   /**

@@ -8,7 +8,7 @@ import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.backup.FileSink;
 import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.model.Membership;
-import dev.balsa.raft.node.context.LevelsInUse;
+import dev.balsa.raft.node.context.EstablishedGroups;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
@@ -71,7 +71,7 @@ public final class Rewind {
       bytes += Files.size(file);
     }
     Optional<Membership> changed =
-        log.lastConfiguration(base.index(), index).filter(LevelsInUse::isDecided);
+        log.lastConfiguration(base.index(), index).filter(EstablishedGroups::isEstablished);
     BackupPart.Source source = base.source();
     boolean isPermanent = changed.map(Membership::keepsOrigin).orElse(source.isPermanent());
     return new BackupPart(

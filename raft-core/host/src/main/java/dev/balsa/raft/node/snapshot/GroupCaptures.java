@@ -17,7 +17,7 @@ import dev.balsa.raft.node.apply.SnapshotInput;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.HostContext;
-import dev.balsa.raft.node.context.LevelsInUse;
+import dev.balsa.raft.node.context.EstablishedGroups;
 import dev.balsa.raft.node.durable.CheckpointFiles;
 import dev.balsa.raft.node.durable.DurableMachine;
 import dev.balsa.raft.node.durable.Failures;
@@ -287,21 +287,9 @@ public final class GroupCaptures {
           members.withFeatureLevel(levelOf(members)).keepsOrigin());
     }
 
-    /**
-     * A new group is at level 0 until its founders have agreed on one. A restore would make that
-     * permanent, and the restored cluster could not repair a lost member.
-     */
+    /** The state may have reached the lowest level before the configuration is lifted to it. */
     private int levelOf(Membership members) {
-      if (members.featureLevel() == GROUP_RECOVERY.level()
-          && Founding.generationOf(members.founding().index()) > 0) {
-        // A restored or copied shard begins at this level, with a state of up to the host's level.
-        return Math.max(members.featureLevel(), context.levels.own());
-      }
-      if (members.featureLevel() > 0 || LevelsInUse.isDecided(members)) {
-        return members.featureLevel();
-      }
-      int inUse = context.levels.own();
-      return inUse == LevelsInUse.NONE ? context.maxFeatureLevel : inUse;
+      return Math.max(members.featureLevel(), context.lowestFeatureLevel);
     }
 
     private void succeed(BackupPart part, Contents contents, Closeable resource) {

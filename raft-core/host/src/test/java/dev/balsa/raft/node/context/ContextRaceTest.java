@@ -49,7 +49,7 @@ class ContextRaceTest {
                   return method.invoke(disk, arguments);
                 });
     OwnDirectory directory =
-        new OwnDirectory(preempted, true, new Mailbox(), new Broadcast(), new LevelsInUse());
+        new OwnDirectory(preempted, true, new Mailbox(), new Broadcast(), new EstablishedGroups());
 
     preemption.runToPoint(() -> directory.replaceOrAbstain(List.of(1L)));
 
@@ -181,8 +181,8 @@ class ContextRaceTest {
                       ? new TreeSet<>(List.of(1L, 2L))
                       : method.invoke(disk, arguments);
                 });
-    LevelsInUse levels = new LevelsInUse();
-    levels.recordOwn(Withdrawals.FEATURE_LEVEL);
+    EstablishedGroups levels = new EstablishedGroups();
+    levels.recordOwn(HostSettings.LOWEST_FEATURE_LEVEL);
     OwnDirectory directory =
         new OwnDirectory(preempted, true, new Mailbox(), new Broadcast(), levels);
     directory.refuse(HandshakeRefusal.OLDER_COPY, "restored", Map.of());

@@ -76,6 +76,11 @@ class PeerGateTest {
     public void send(long group, Message message) {}
 
     @Override
+    public boolean carriesMemberQueries() {
+      return true;
+    }
+
+    @Override
     public void flush() {}
 
     @Override
