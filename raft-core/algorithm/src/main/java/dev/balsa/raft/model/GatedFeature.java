@@ -14,9 +14,6 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public enum GatedFeature {
-  /** A deleted group leaves a tombstone in the log storage. */
-  GROUP_DELETION(1),
-
   /** An idle group stops sending heartbeats. */
   SLEEP(1),
 

@@ -24,8 +24,6 @@ public final class DeletionRefusedException extends IllegalStateException {
   /** The causes. More may be added. */
   public enum Reason {
     /** As far as it knows, this host is a member of the group. */
-    STILL_A_MEMBER,
-    /** The host's groups are at feature level 0, whose log cannot record a deletion. */
-    FEATURE_LEVEL_TOO_LOW
+    STILL_A_MEMBER
   }
 }

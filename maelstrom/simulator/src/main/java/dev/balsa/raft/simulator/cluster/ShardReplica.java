@@ -335,12 +335,6 @@ final class ShardReplica {
                     }));
   }
 
-  /** A cluster whose founder restarts before all are bound stays at level 0, without tombstones. */
-  private boolean isRefusedForFeatureLevel(Throwable failure) {
-    return isRefused(failure, DeletionRefusedException.Reason.FEATURE_LEVEL_TOO_LOW)
-        && member.host().deletedGroups().isEmpty();
-  }
-
   private static boolean isRefused(Throwable failure, DeletionRefusedException.Reason reason) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     return cause instanceof DeletionRefusedException refused && refused.reason() == reason;
@@ -356,8 +350,7 @@ final class ShardReplica {
         failure instanceof RaftException
             || member.disk().hasFailed()
             || !world.isSound(member.id())
-            || isRefused(failure, DeletionRefusedException.Reason.STILL_A_MEMBER)
-            || isRefusedForFeatureLevel(failure);
+            || isRefused(failure, DeletionRefusedException.Reason.STILL_A_MEMBER);
     safety.require(
         isExpected,
         Property.NO_FAILURE,

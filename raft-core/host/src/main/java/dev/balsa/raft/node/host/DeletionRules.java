@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.host;
 
-import static dev.balsa.raft.model.GatedFeature.GROUP_DELETION;
-
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
@@ -26,7 +24,6 @@ final class DeletionRules {
 
   private final HostContext context;
   private final RunningGroups groups;
-  private boolean mayWriteTombstones;
 
   DeletionRules(HostContext context, RunningGroups groups) {
     this.groups = groups;
@@ -65,49 +62,5 @@ final class DeletionRules {
       isNamed |= named != null && named.memberId().matches(context.identity.member());
     }
     return isNamed;
-  }
-
-  /**
-   * A release at feature level 0 cannot open a log with a tombstone, and all groups share the log.
-   * So the first tombstone is refused while it would take away a rollback that is still possible: a
-   * group runs at level 0 and none is above. A group that never bound its founders has no level to
-   * raise, and does not count.
-   */
-  void requireFeatureLevel(long id) throws IOException {
-    if (mayWriteTombstones) {
-      return;
-    }
-    Long atLevelZero = null;
-    for (long stored : context.storage.storedGroups()) {
-      for (Membership membership : configurations(stored)) {
-        if (GROUP_DELETION.isOn(membership.featureLevel())) {
-          mayWriteTombstones = true;
-          return;
-        }
-        if (!membership.members().isEmpty() && membership.isBound()) {
-          atLevelZero = stored;
-        }
-      }
-    }
-    if (atLevelZero != null && context.storage.deletedGroups().isEmpty()) {
-      throw new DeletionRefusedException(
-          DeletionRefusedException.Reason.FEATURE_LEVEL_TOO_LOW,
-          "deleting group "
-              + id
-              + " needs feature level "
-              + GROUP_DELETION.level()
-              + ", because the previous release could not open this log afterwards, and group "
-              + atLevelZero
-              + " is at level 0; upgrade all members and call raiseFeatureLevel() for one group of this host");
-    }
-    mayWriteTombstones = true;
-  }
-
-  /** The log engine may be asked to recover only a group that does not run. */
-  private List<Membership> configurations(long id) throws IOException {
-    GroupLoop<?> running = groups.find(id);
-    return running == null
-        ? StoredConfigurations.of(context.storage.recover(id))
-        : List.of(running.membership());
   }
 }

@@ -129,7 +129,6 @@ final class GroupRemover {
                     free(operation);
                     return;
                   }
-                  rules.requireFeatureLevel(id);
                   if (!force) {
                     rules.requireRemoved(id);
                   }
