@@ -14,9 +14,6 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public enum GatedFeature {
-  /** An idle group stops sending heartbeats. */
-  SLEEP(1),
-
   /** A durable state machine's snapshots are markers, and peers fetch its checkpoints. */
   CHECKPOINTS(1),
 

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.peers;
 
-import static dev.balsa.raft.model.GatedFeature.SLEEP;
-
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.HeartbeatResponse;
 import dev.balsa.raft.message.Message;
@@ -276,7 +274,7 @@ public final class GroupSleep implements GroupPart {
   public int advance(@Nullable Ready ready, boolean isIdle) {
     Sleep offered = offer;
     offer = null;
-    if (!isEnabled || !SLEEP.isOn(known.membership().featureLevel())) {
+    if (!isEnabled) {
       return 0;
     }
     if (isAsleep && (!isIdle || (ready != null && needsClock(ready)))) {
