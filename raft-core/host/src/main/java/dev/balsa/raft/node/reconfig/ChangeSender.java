@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.reconfig;
 
-import static dev.balsa.raft.model.GatedFeature.FORWARDED_MEMBERSHIP_CHANGES;
-
 import dev.balsa.raft.message.ChangeMembership;
 import dev.balsa.raft.message.ChangeMembershipResponse;
 import dev.balsa.raft.message.Route;
@@ -52,9 +50,6 @@ final class ChangeSender {
   private final long timeoutTicks;
   private final long latest;
 
-  /** When a group that is still below the level is refused; a new one raises it before then. */
-  private long levelDue = Long.MAX_VALUE;
-
   private @Nullable ChangeMembership sent;
   private long repeatAt;
   private boolean isDone;
@@ -102,13 +97,6 @@ final class ChangeSender {
               Reason.NOT_A_MEMBER,
               status.leader(),
               "this node is not a member of the group; send the request to one"));
-    } else if (leader != null && !FORWARDED_MEMBERSHIP_CHANGES.isOn(membership.featureLevel())) {
-      // A leader of an older release would close the connection over the unknown message.
-      levelDue =
-          Math.min(levelDue, Math.min(request.deadline, now + context.options.electionTicks()));
-      if (now >= levelDue) {
-        refuse(belowLevel(status));
-      }
     } else if (status.role() == RoleType.LEADER) {
       isDone = true;
       request.deadline = now + timeoutTicks;
@@ -118,17 +106,6 @@ final class ChangeSender {
     } else if (now >= request.deadline) {
       refuse(Refusals.timedOut(context.options, status.leader()));
     }
-  }
-
-  private static Refusal belowLevel(Status status) {
-    return new Refusal(
-        Reason.INVALID_CHANGE,
-        status.leader(),
-        "requestMembershipChange needs feature level "
-            + FORWARDED_MEMBERSHIP_CHANGES.level()
-            + " and the group is at level "
-            + status.membership().featureLevel()
-            + "; call changeMembership on the leader, or upgrade all members and call raiseFeatureLevel");
   }
 
   private void start(Status status, Member leader, long now) {

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.reconfig;
 
-import static dev.balsa.raft.model.GatedFeature.FORWARDED_MEMBERSHIP_CHANGES;
-
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
@@ -107,8 +105,7 @@ public final class ZonePublisher implements GroupPart {
     // A replaced directory must not write over the settings of its successor.
     if (self == null
         || !self.memberId().equals(context.identity.member())
-        || membership.isJoint()
-        || !FORWARDED_MEMBERSHIP_CHANGES.isOn(membership.featureLevel())) {
+        || membership.isJoint()) {
       return null;
     }
     String zone = context.options.zone();
