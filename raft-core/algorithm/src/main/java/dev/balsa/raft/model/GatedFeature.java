@@ -17,9 +17,6 @@ public enum GatedFeature {
   /** A durable state machine's snapshots are markers, and peers fetch its checkpoints. */
   CHECKPOINTS(1),
 
-  /** A member fetches a corrupt entry from any peer, not only from the leader. */
-  ENTRY_REPAIR(1),
-
   /** A member that has lost its state rejoins under its id, as a new incarnation. */
   MEMBER_REPLACEMENT(1),
 

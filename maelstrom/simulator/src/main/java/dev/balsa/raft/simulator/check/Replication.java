@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.check;
 
-import static dev.balsa.raft.model.GatedFeature.ENTRY_REPAIR;
-
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.AppendEntriesResponse;
 import dev.balsa.raft.message.HeartbeatResponse;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.cluster;
 
-import static dev.balsa.raft.model.GatedFeature.ENTRY_REPAIR;
 import static dev.balsa.raft.model.GatedFeature.MEMBER_REPLACEMENT;
 
 import dev.balsa.raft.model.Entry;
