@@ -26,9 +26,6 @@ public enum GatedFeature {
    */
   FOUNDING_IDS(1),
 
-  /** The key-value server accepts writes above 3 MiB. */
-  LARGE_VALUES(1),
-
   /** The leader appends time entries, which drive a timed state machine. */
   REPLICATED_TIME(2),
 

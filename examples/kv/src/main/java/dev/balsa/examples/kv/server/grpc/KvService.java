@@ -45,8 +45,6 @@ public final class KvService extends KVGrpc.KVImplBase {
   /** The largest command, in bytes: etcd's default for requests. */
   static final int MAX_REQUEST_BYTES = Limits.DEFAULTS.maxRequestBytes();
 
-  private static final int LEVEL_0_REQUEST_BYTES = 3 << 20;
-
   /** A read that looks at more keys than this goes to the background. */
   public static final long MAX_QUICK_KEYS = 1_000;
 
@@ -322,10 +320,7 @@ public final class KvService extends KVGrpc.KVImplBase {
 
   /** Returns the command, unless it is larger than this member may propose. */
   public static byte[] checkSize(ServiceContext context, byte[] command) throws RequestException {
-    // At level 0 a member may run an earlier release, which cannot read larger values in snapshots.
-    if (command.length > context.limits().maxRequestBytes()
-        || (command.length > LEVEL_0_REQUEST_BYTES
-            && context.replica().status().membership().featureLevel() == 0)) {
+    if (command.length > context.limits().maxRequestBytes()) {
       throw new RequestException(KvError.REQUEST_TOO_LARGE);
     }
     return command;
