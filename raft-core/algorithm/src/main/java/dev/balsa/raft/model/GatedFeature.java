@@ -26,9 +26,6 @@ public enum GatedFeature {
    */
   FOUNDING_IDS(1),
 
-  /** The leader appends time entries, which drive a timed state machine. */
-  REPLICATED_TIME(2),
-
   /** An entry raises the application version. */
   APPLICATION_VERSIONS(2),
 

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.control;
 
-import static dev.balsa.raft.model.GatedFeature.REPLICATED_TIME;
-
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
@@ -86,9 +84,6 @@ public final class ReadClock implements GroupPart {
   }
 
   private void refresh(Status status) {
-    if (!REPLICATED_TIME.isOn(status.membership().featureLevel())) {
-      return;
-    }
     hasFloor = quorum.update(status);
     sampleTick = group.ticks();
     long time =

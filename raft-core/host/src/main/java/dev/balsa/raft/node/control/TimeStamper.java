@@ -2,7 +2,6 @@
 package dev.balsa.raft.node.control;
 
 import static dev.balsa.raft.model.GatedFeature.EXACT_DEADLINES;
-import static dev.balsa.raft.model.GatedFeature.REPLICATED_TIME;
 
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Propose;
@@ -37,9 +36,6 @@ public final class TimeStamper implements GroupPart {
   /** Forwarded commands beyond this are dropped, as the network might drop them. */
   private static final long MAX_HELD_BYTES = 16 << 20;
 
-  /** For how many election timeouts commands wait for a new group to reach its feature level. */
-  private static final int LEVEL_TIMEOUTS = 2;
-
   private final HostContext context;
   private final GroupHandle group;
   private final GroupCore core;
@@ -55,7 +51,6 @@ public final class TimeStamper implements GroupPart {
 
   private long heldBytes;
   private boolean holdsOwn;
-  private long lacksLevelSince = NEVER;
 
   /** Null unless this member leads {@link #term}. */
   private @Nullable QuorumClock clock;
@@ -117,8 +112,7 @@ public final class TimeStamper implements GroupPart {
     time.observe();
     noteLevel(status);
     if (announcedTerm != status.hardState().term()
-        && status.role() != RoleType.LEADER
-        && hasLevel(status)) {
+        && status.role() != RoleType.LEADER) {
       Member leader = status.membership().member(status.leader());
       if (leader != null) {
         announcedTerm = status.hardState().term();
@@ -136,18 +130,6 @@ public final class TimeStamper implements GroupPart {
 
   private @Nullable Refusal beforeProposal() {
     Status status = core.status();
-    if (status.leader() != 0 && !hasLevel(status)) {
-      lacksLevelSince = Math.min(lacksLevelSince, group.ticks());
-      return group.ticks() - lacksLevelSince
-              < (long) LEVEL_TIMEOUTS * context.options.electionTicks()
-          ? hold(status)
-          : new Refusal(
-              Refusal.Reason.INVALID_CHANGE,
-              status.leader(),
-              "replicated time needs feature level %s, and group %s is at level %s; start all members with this release of Balsa, then call raiseFeatureLevel()"
-                  .formatted(
-                      REPLICATED_TIME.level(), group.id(), status.membership().featureLevel()));
-    }
     if (status.role() != RoleType.LEADER) {
       return null;
     }
@@ -212,7 +194,6 @@ public final class TimeStamper implements GroupPart {
     if (status.role() != RoleType.LEADER
         // An old copy of a shard would expire leases that the real shard has renewed.
         || group.health().isUnconfirmed()
-        || !hasLevel(status)
         || (term == status.hardState().term() && status.appliedIndex() < stampIndex)) {
       return NEVER;
     }
@@ -252,14 +233,10 @@ public final class TimeStamper implements GroupPart {
     }
   }
 
-  private static boolean hasLevel(Status status) {
-    return REPLICATED_TIME.isOn(status.membership().featureLevel());
-  }
-
   /** The leader's clock; null while it may not stamp. */
   private @Nullable QuorumClock knownTime(Status status) {
     QuorumClock current = clockOf(status);
-    boolean isKnown = hasLevel(status) && current.update(status);
+    boolean isKnown = current.update(status);
     noteLevel(status);
     // Before the level is committed the entry could not be exact. A member that lacks the code of
     // the group's version would pass it, and miss the deadline that the others fire there.
