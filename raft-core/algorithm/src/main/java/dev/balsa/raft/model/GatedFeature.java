@@ -26,9 +26,6 @@ public enum GatedFeature {
    */
   FOUNDING_IDS(1),
 
-  /** An entry raises the application version. */
-  APPLICATION_VERSIONS(2),
-
   /** A configuration can allow the leader to serve reads under a lease. */
   LEASE_READS(2),
 

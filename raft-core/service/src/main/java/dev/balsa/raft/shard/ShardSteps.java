@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
-import static dev.balsa.raft.model.GatedFeature.APPLICATION_VERSIONS;
 import static dev.balsa.raft.model.GatedFeature.MIGRATIONS;
 
 import dev.balsa.raft.model.Member;
@@ -249,9 +248,7 @@ final class ShardSteps {
     if (migration.isNeededFor(version)) {
       return migration.next(version);
     }
-    return !APPLICATION_VERSIONS.isOn(status.membership().featureLevel())
-        ? node.raiseFeatureLevelTo(APPLICATION_VERSIONS.level())
-        : node.proposeChecked(
+    return node.proposeChecked(
             CheckedEntry.of(machine.machineControl().orElseThrow().versionEntry(version)));
   }
 

@@ -53,10 +53,6 @@ public final class MigrationPolls {
       return digest != other && !isHostWithoutShards;
     }
 
-    public boolean hasMigrations() {
-      return digest != MigrationControl.NONE && digest != MigrationControl.NOT_IN_SHARDS;
-    }
-
     private static boolean isOfCatalog(long digest) {
       return digest == MigrationControl.IN_SHARDS || digest == MigrationControl.NOT_IN_SHARDS;
     }
