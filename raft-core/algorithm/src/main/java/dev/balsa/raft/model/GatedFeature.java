@@ -26,9 +26,6 @@ public enum GatedFeature {
    */
   FOUNDING_IDS(1),
 
-  /** A configuration can allow the leader to serve reads under a lease. */
-  LEASE_READS(2),
-
   /**
    * Commands with an idempotency key carry a fence, and a new time to live expires no key or
    * session early.

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.loop;
 
-import static dev.balsa.raft.model.GatedFeature.LEASE_READS;
-
 import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.lease.ReadLease;
 import dev.balsa.raft.model.Membership;
@@ -44,7 +42,6 @@ public final class GroupLeases implements GroupPart {
   private @Nullable LeaseReads wanted;
 
   private boolean isChangeDue;
-  private boolean hasWarned;
 
   GroupLeases(
       HostContext context,
@@ -87,14 +84,9 @@ public final class GroupLeases implements GroupPart {
   @Override
   public void onStatus(Status status) {
     Membership membership = status.membership();
-    // A new group's feature level is decided when its founders are bound.
-    boolean isLevelKnown =
-        LEASE_READS.isOn(membership.featureLevel())
-            || (membership.isBound() && !membership.isLevelPending());
     isChangeDue =
         wanted != null
             && status.role() == RoleType.LEADER
-            && isLevelKnown
             && !wanted.equals(membership.leaseReads());
   }
 
@@ -113,9 +105,6 @@ public final class GroupLeases implements GroupPart {
           "group {}: setting lease reads to {}",
           parts.group().id(),
           settings.isOn() ? settings : "off");
-    } else if (result.refusal().reason() == Refusal.Reason.INVALID_CHANGE && !hasWarned) {
-      hasWarned = true;
-      LOG.warn("group {}: reads use ReadIndex: {}", parts.group().id(), result.refusal().detail());
     }
   }
 
