@@ -26,12 +26,6 @@ public enum GatedFeature {
    */
   FOUNDING_IDS(1),
 
-  /**
-   * Commands with an idempotency key carry a fence, and a new time to live expires no key or
-   * session early.
-   */
-  EXACT_EXPIRY(2),
-
   /** A host reports the level that its groups use, so that new groups start at it. */
   LEVEL_NOTICES(2),
 

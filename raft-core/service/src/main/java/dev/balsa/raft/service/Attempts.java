@@ -2,7 +2,6 @@
 package dev.balsa.raft.service;
 
 import static dev.balsa.raft.model.GatedFeature.CALLER_OWNERSHIP;
-import static dev.balsa.raft.model.GatedFeature.EXACT_EXPIRY;
 import static dev.balsa.raft.model.GatedFeature.ORDERED_SESSIONS;
 
 import dev.balsa.raft.load.Origin;
@@ -45,8 +44,6 @@ final class Attempts {
     /** No attempt of this call is applied at or below this index. */
     private long fence;
 
-    private boolean omitsFence;
-
     Keyed(
         Operation.Keyed command,
         Session.@Nullable Owner owner,
@@ -63,16 +60,10 @@ final class Attempts {
 
     @Override
     public CompletableFuture<Applied<R>> make(RaftNode<Applied<R>> node) {
-      Operation operation;
-      if (Operation.mayUse(node.status(), EXACT_EXPIRY)) {
-        operation = new Operation.Fenced(fence, command);
-      } else {
-        operation = omitsFence ? command : new Operation.Retry(fence, command);
-      }
+      Operation operation = new Operation.Fenced(fence, command);
       if (owner != null && Operation.mayUse(node.status(), CALLER_OWNERSHIP)) {
         operation = Operation.owned(owner, operation);
       }
-      omitsFence = false;
       return origin.propose(node, CheckedEntry.repeatable(Operation.CODEC.encode(operation)));
     }
 
@@ -90,8 +81,6 @@ final class Attempts {
       if (TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - startNanos) >= rejection.renewMillis) {
         return false;
       }
-      // Below feature level 2, no fence passes a table that was bootstrapped from a longer log.
-      omitsFence = rejection.expiredKeyIndex > index;
       fence = index;
       return true;
     }
@@ -132,56 +121,6 @@ final class Attempts {
       Refusal.Reason reason =
           mayPass ? Refusal.Reason.CHANGE_PENDING : Refusal.Reason.INVALID_CHANGE;
       return new RefusedException(new Refusal(reason, status.leader(), why));
-    }
-  }
-
-  /**
-   * Proposes new limits in the entry kind that the group's feature level allows. A member that lags
-   * or has just restarted may not know the level, so it catches up before it chooses the old kind.
-   *
-   * @param <R> the type of the results
-   */
-  static final class Limits<R> implements Call.Attempt<R> {
-    /** More than one read is needed only while a configuration is uncommitted. */
-    private static final int MAX_READS = 250;
-
-    private static final Duration PAUSE = Duration.ofMillis(20);
-
-    private final SessionLimits limits;
-
-    Limits(SessionLimits limits) {
-      this.limits = limits;
-    }
-
-    @Override
-    public CompletableFuture<Applied<R>> make(RaftNode<Applied<R>> node) {
-      return make(node, 0);
-    }
-
-    private CompletableFuture<Applied<R>> make(RaftNode<Applied<R>> node, int reads) {
-      Status status = node.status();
-      if (Operation.mayUse(status, EXACT_EXPIRY)) {
-        return node.proposeChecked(
-            CheckedEntry.of(Operation.CODEC.encode(new Operation.RestampingLimits(limits))));
-      }
-      if (reads > 0 && !EXACT_EXPIRY.isOn(status.membership().featureLevel())) {
-        return node.proposeChecked(
-            CheckedEntry.of(Operation.CODEC.encode(new Operation.Limits(limits))));
-      }
-      if (reads == MAX_READS) {
-        // The old kind could expire keys early, which level 2 rules out.
-        return CompletableFuture.failedFuture(
-            new RefusedException(
-                new Refusal(
-                    Refusal.Reason.CHANGE_PENDING,
-                    status.leader(),
-                    "change the limits after the membership change has committed")));
-      }
-      CompletableFuture<Long> read =
-          reads == 0
-              ? node.readIndex()
-              : node.afterForRetry(PAUSE).thenCompose(none -> node.readIndex());
-      return read.thenCompose(index -> make(node, reads + 1));
     }
   }
 }

@@ -346,12 +346,15 @@ public final class TypedClient<C, R> {
   /**
    * Replaces the group's limits, on all members at the same log index. Not retried, but safe to
    * repeat. Entries that exceed the new limits stay until they expire. A new time to live also
-   * applies to existing sessions and keys. Below feature level 2, lowering it can expire them early
-   * if a member lags, restarts or runs an older version at that time.
+   * applies to existing sessions and keys.
    */
   public CompletableFuture<@Nullable Void> changeLimits(SessionLimits limits) {
     return this.<@Nullable Void>start(
-        first -> new Attempts.Limits<>(Objects.requireNonNull(limits, "the limits are null")),
+        first -> {
+          Objects.requireNonNull(limits, "the limits are null");
+          byte[] entry = Operation.CODEC.encode(new Operation.RestampingLimits(limits));
+          return node -> node.proposeChecked(CheckedEntry.of(entry));
+        },
         Duration.ZERO,
         Route::current,
         applied -> null);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import static dev.balsa.raft.model.GatedFeature.EXACT_EXPIRY;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.message.AppendEntries;

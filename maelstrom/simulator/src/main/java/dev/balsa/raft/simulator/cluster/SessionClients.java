@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.cluster;
 
-import static dev.balsa.raft.model.GatedFeature.EXACT_EXPIRY;
 import static dev.balsa.raft.model.GatedFeature.SESSION_ALLOWANCE;
 
 import dev.balsa.raft.node.RaftNode;
@@ -81,11 +80,6 @@ final class SessionClients {
     this.chance = chance;
     this.replicas = replicas;
     this.ordered = new OrderedClients(safety, history, chance.fork("ordered sessions", 0));
-  }
-
-  /** Below feature level 2 the promises are weaker. */
-  static boolean isSupportedBy(ShardReplica.Run run) {
-    return EXACT_EXPIRY.isOn(run.node().status().membership().featureLevel());
   }
 
   private long now() {

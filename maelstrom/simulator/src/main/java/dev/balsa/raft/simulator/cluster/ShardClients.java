@@ -78,7 +78,6 @@ final class ShardClients {
           (count, failure) -> readAt.merge(at.member.id(), count == null ? 0 : now, Math::max));
     } else if (sessions != null
         && world.isOpen()
-        && SessionClients.isSupportedBy(run)
         && !chance.oneIn(8)) {
       sessions.callAt(at);
     } else if (!at.promises().ledTerms().isEmpty() && chance.oneIn(4)) {

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.tool;
 
-import static dev.balsa.raft.model.GatedFeature.EXACT_EXPIRY;
-
 import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
@@ -46,13 +44,9 @@ public class FullTableService extends SessionService {
                 .thenApply(applied -> new Ledger.Entry(sequence, applied.value())));
   }
 
-  /** Below feature level 2 sessions promise less, so the command is proposed once instead. */
   CompletableFuture<Applied<Long>> execute(
       Replica<TypedLedger, Applied<Long>> replica, byte[] put, Duration retryTime) {
-    TypedClient<byte[], Long> client = TypedClient.of(Codec.BYTES, replica.node());
-    return EXACT_EXPIRY.isOn(replica.node().status().membership().featureLevel())
-        ? client.withRetryTime(retryTime).execute(put)
-        : client.withRetryTime(Duration.ZERO).propose(put);
+    return TypedClient.of(Codec.BYTES, replica.node()).withRetryTime(retryTime).execute(put);
   }
 
   @Override
