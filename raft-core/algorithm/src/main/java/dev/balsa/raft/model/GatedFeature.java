@@ -26,9 +26,6 @@ public enum GatedFeature {
    */
   FOUNDING_IDS(1),
 
-  /** A host reports the level that its groups use, so that new groups start at it. */
-  LEVEL_NOTICES(2),
-
   /** A founder asks the other founders before it answers that a group is new. */
   FOUNDER_QUERIES(2),
 
