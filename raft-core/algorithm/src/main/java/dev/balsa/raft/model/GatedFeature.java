@@ -26,9 +26,6 @@ public enum GatedFeature {
    */
   FOUNDING_IDS(1),
 
-  /** A founder asks the other founders before it answers that a group is new. */
-  FOUNDER_QUERIES(2),
-
   /** The log records the group's settings, which enable strict mode and rejected commands. */
   GROUP_SETTINGS(3),
 

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.reconfig;
 
-import static dev.balsa.raft.model.GatedFeature.FOUNDER_QUERIES;
-
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Replacement;
 import dev.balsa.raft.message.Route;
@@ -83,13 +81,10 @@ public final class FounderQueries implements GroupPart {
       rounds.put(query.from(), round);
     }
     for (long founder : round.awaited) {
-      // A founder of an earlier release would answer without asking the other founders.
-      if (peers.supportsLevel(founder, FOUNDER_QUERIES.level())) {
         Route route = new Route(status.self(), new MemberId(founder, 0));
         context.transport.send(
             status.group(), new Replacement(route, 0, Replacement.Kind.QUERY, query.replaces()));
         context.transport.flush();
-      }
     }
     maybeAnswer(round);
   }

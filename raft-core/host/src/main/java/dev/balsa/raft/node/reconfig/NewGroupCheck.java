@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.reconfig;
 
-import static dev.balsa.raft.model.GatedFeature.FOUNDER_QUERIES;
-
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Replacement;
 import dev.balsa.raft.message.RequestVote;
@@ -109,13 +107,11 @@ public final class NewGroupCheck implements GroupPart {
   }
 
   private void ask(long host) {
-    if (peers.supportsLevel(host, FOUNDER_QUERIES.level())) {
       Route route = new Route(context.identity.member(), new MemberId(host, 0));
       // The incarnation asks for an answer also from a host that does not run the group.
       long incarnation = route.from().incarnation();
       context.transport.send(group, new Replacement(route, 0, Replacement.Kind.QUERY, incarnation));
       context.transport.flush();
-    }
   }
 
   private void onEmpty(Replacement report) {
