@@ -26,9 +26,6 @@ public enum GatedFeature {
    */
   FOUNDING_IDS(1),
 
-  /** The log records the group's settings, which enable strict mode and rejected commands. */
-  GROUP_SETTINGS(3),
-
   /** The log records the shapes of commands and state, and incompatible code is refused. */
   RECORD_SHAPES(3),
 

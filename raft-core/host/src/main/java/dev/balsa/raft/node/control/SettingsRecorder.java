@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.control;
 
-import static dev.balsa.raft.model.GatedFeature.GROUP_SETTINGS;
 import static dev.balsa.raft.model.GatedFeature.STRICT_MODE_KEEPS_VALUES;
 
 import dev.balsa.raft.message.Message;
