@@ -26,9 +26,6 @@ public enum GatedFeature {
    */
   FOUNDING_IDS(1),
 
-  /** The log records the shapes of commands and state, and incompatible code is refused. */
-  RECORD_SHAPES(3),
-
   /** Commands and sessions name their caller, whose share of the session table is limited. */
   CALLER_OWNERSHIP(3),
 

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import static dev.balsa.raft.model.GatedFeature.RECORD_SHAPES;
-
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
@@ -113,8 +111,7 @@ final class ShapeGate {
    * without any effect shows when the decision is applied.
    */
   private CompletableFuture<Boolean> afterFirstPoll(RaftNode<?> node) {
-    int level = node.status().membership().featureLevel();
-    if (!settings.isNewGroup() || (level > 0 && !RECORD_SHAPES.isOn(level))) {
+    if (!settings.isNewGroup()) {
       return CompletableFuture.completedFuture(true);
     }
     return afterHeldEntries(node);

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.host;
 
-import static dev.balsa.raft.model.GatedFeature.RECORD_SHAPES;
-
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.model.IndexRange;
@@ -39,7 +37,7 @@ final class LoggedShapes {
       throws IOException {
     MachineControl.Settings settings =
         control == null ? null : control.settingsControl().orElse(null);
-    if (settings == null || !settings.hasShapes() || !hasLevel(log)) {
+    if (settings == null || !settings.hasShapes()) {
       return;
     }
     byte[] newest = null;
@@ -63,13 +61,5 @@ final class LoggedShapes {
     if (newest != null) {
       settings.checkShapes(newest);
     }
-  }
-
-  private static boolean hasLevel(RecoveredLog log) {
-    int level = log.snapshot().membership().featureLevel();
-    for (Entry entry : log.configurations()) {
-      level = Math.max(level, MembershipCodec.decode(entry.id(), entry.data()).featureLevel());
-    }
-    return RECORD_SHAPES.isOn(level);
   }
 }
