@@ -26,9 +26,6 @@ public enum GatedFeature {
    */
   FOUNDING_IDS(1),
 
-  /** Commands and sessions name their caller, whose share of the session table is limited. */
-  CALLER_OWNERSHIP(3),
-
   /** Members query each other, for example for their applied index. */
   MEMBER_QUERIES(3),
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import static dev.balsa.raft.model.GatedFeature.CALLER_OWNERSHIP;
 import static dev.balsa.raft.model.GatedFeature.ORDERED_SESSIONS;
 
 import dev.balsa.raft.load.Origin;
@@ -61,7 +60,7 @@ final class Attempts {
     @Override
     public CompletableFuture<Applied<R>> make(RaftNode<Applied<R>> node) {
       Operation operation = new Operation.Fenced(fence, command);
-      if (owner != null && Operation.mayUse(node.status(), CALLER_OWNERSHIP)) {
+      if (owner != null) {
         operation = Operation.owned(owner, operation);
       }
       return origin.propose(node, CheckedEntry.repeatable(Operation.CODEC.encode(operation)));

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import static dev.balsa.raft.model.GatedFeature.CALLER_OWNERSHIP;
-
 import dev.balsa.raft.health.CallTrace;
 import dev.balsa.raft.health.Calls;
 import dev.balsa.raft.health.HealthAccess;
@@ -487,36 +485,11 @@ public final class TypedClient<C, R> {
     }
     Session.Owner caller = owner;
     // A session's row names the owner that pays for it, so only a bound one must say who calls.
-    if (caller == null || !(caller.isBound() || operation instanceof Operation.Open)) {
-
-      byte[] entry = Operation.CODEC.encode(operation);
-      return node -> origin.propose(node, CheckedEntry.repeatable(entry));
-    }
-    return node -> {
-      if (mayNameCaller(node)) {
-        return origin.propose(
-            node,
-            CheckedEntry.repeatable(Operation.CODEC.encode(Operation.owned(caller, operation))));
-      }
-      if (!caller.isBound()) {
-        return origin.propose(node, CheckedEntry.repeatable(Operation.CODEC.encode(operation)));
-      }
-      // Retryable, because a member that lags or has just started may not know the level yet.
-      return CompletableFuture.failedFuture(
-          new RefusedException(
-              new Refusal(
-                  Refusal.Reason.CHANGE_PENDING,
-                  node.status().leader(),
-                  "bound sessions need feature level 3 and a committed configuration; raise the level, or retry")));
-    };
-  }
-
-  /** A level that the machine has applied is committed, also during a change of members. */
-  private static boolean mayNameCaller(RaftNode<?> node) {
-    Status status = node.status();
-    return Operation.mayUse(status, CALLER_OWNERSHIP)
-        || CALLER_OWNERSHIP.isOn(
-            Math.min(status.membership().featureLevel(), GroupSettings.of(node).featureLevel()));
+    boolean namesCaller =
+        caller != null && (caller.isBound() || operation instanceof Operation.Open);
+    byte[] entry =
+        Operation.CODEC.encode(namesCaller ? Operation.owned(caller, operation) : operation);
+    return node -> origin.propose(node, CheckedEntry.repeatable(entry));
   }
 
   private CompletableFuture<Applied<R>> submit(

@@ -169,8 +169,7 @@ final class Access implements ServerInterceptor {
       case ALWAYS -> true;
       case NEVER -> false;
       case AUTOMATIC ->
-          (opens ? GatedFeature.BOUND_SESSIONS : GatedFeature.CALLER_OWNERSHIP)
-              .isOn(node.status().membership().featureLevel());
+          !opens || GatedFeature.BOUND_SESSIONS.isOn(node.status().membership().featureLevel());
     };
   }
 
