@@ -26,9 +26,6 @@ public enum GatedFeature {
    */
   FOUNDING_IDS(1),
 
-  /** Members query each other, for example for their applied index. */
-  MEMBER_QUERIES(3),
-
   /** A deadline that is already overdue when it is set does not wait for the next batch. */
   EXACT_DEADLINES(3),
 

@@ -78,7 +78,6 @@ public final class ApplyBehind implements GroupPart {
   /** Programs call a member as soon as it has started, and rely on waiting for its replay. */
   private boolean mayCompare(Status status) {
     return lag.hasReplayedOwnLog()
-        && lag.isShared(status)
         && status.membership().contains(status.leader());
   }
 

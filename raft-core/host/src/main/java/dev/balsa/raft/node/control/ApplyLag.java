@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.control;
 
-import static dev.balsa.raft.model.GatedFeature.MEMBER_QUERIES;
-
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.TimeoutNow;
 import dev.balsa.raft.model.MemberId;
@@ -238,7 +236,6 @@ public final class ApplyLag implements GroupPart {
   private void notifyLeader(boolean isBehind) {
     if (status.role() == RoleType.FOLLOWER
         && status.membership().contains(status.leader())
-        && isShared(status)
         && MemberQueries.isAvailable(status)) {
       MemberId leader = status.membership().member(status.leader()).memberId();
       long applied = isBehind ? status.appliedIndex() : CURRENT;
@@ -246,20 +243,6 @@ public final class ApplyLag implements GroupPart {
       isReported = isBehind;
       nextNotice = group.ticks() + electionTicks / 2;
     }
-  }
-
-  /** Whether members exchange what they have applied. A custom transport may lack the message. */
-  public boolean isShared(Status now) {
-    return MEMBER_QUERIES.isOn(now.membership().featureLevel()) && transport.carriesMemberQueries();
-  }
-
-  /** Where a leader gets no notices, this member declines by itself. */
-  @Override
-  public boolean intercept(Message message) {
-    return message instanceof TimeoutNow order
-        && !order.isPinned()
-        && !isShared(status)
-        && isBehind();
   }
 
   private void onQuestion(long from, byte[] index, Consumer<byte[]> reply) {

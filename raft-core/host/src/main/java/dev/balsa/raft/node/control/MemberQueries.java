@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.control;
 
-import static dev.balsa.raft.model.GatedFeature.MEMBER_QUERIES;
-
 import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Route;
@@ -27,9 +25,6 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class MemberQueries implements GroupPart {
-  /** The feature level that {@link MemberQuery} needs. */
-  public static final int FEATURE_LEVEL = 3;
-
   private final HostContext context;
   private final GroupCore core;
   private final Map<Integer, Handler> handlers = new TreeMap<>();
@@ -46,11 +41,9 @@ public final class MemberQueries implements GroupPart {
     this.core = core;
   }
 
-  /** Whether a member with this status may send queries, and propose entries of level 3. */
+  /** Whether polls are asked: their answers count only for a committed configuration. */
   public static boolean isAvailable(Status status) {
-    // An uncommitted raise may be lost, and a member could then be unable to read the entry.
-    return MEMBER_QUERIES.isOn(status.membership().featureLevel())
-        && status.membership().id().index() <= status.hardState().commit();
+    return status.membership().id().index() <= status.hardState().commit();
   }
 
   /** Sets the handler of a topic. Called before the group starts. */
@@ -58,7 +51,7 @@ public final class MemberQueries implements GroupPart {
     handlers.put(topic, handler);
   }
 
-  /** A poll that asks no member below the feature level, and must be closed. For any thread. */
+  /** A poll that must be closed. For any thread. */
   public Poll<byte[]> open(int topic, byte[] question) {
     Poll<byte[]> poll =
         new Poll<>(
@@ -79,7 +72,7 @@ public final class MemberQueries implements GroupPart {
     }
   }
 
-  /** Sends one member a question that needs no answer. The caller checks the feature level. */
+  /** Sends one member a question that needs no answer. */
   public void notify(MemberId to, int topic, byte[] question) {
     send(to, context.nextPollId(), false, topic, question);
   }

@@ -23,7 +23,7 @@ final class PromotionRound {
   private final long toStore;
   private final long toApply;
 
-  /** Null if there is no learner, or the question cannot be sent. */
+  /** Null if there is no learner. */
   private final @Nullable Poll<byte[]> applied;
 
   PromotionRound(ApplyLag lag, Status status, MembershipChange change) {
@@ -35,7 +35,7 @@ final class PromotionRound {
     this.toStore = status.hardState().commit();
     // A leader that replays its log may have applied next to nothing.
     this.toApply = Math.max(status.appliedIndex(), status.membership().id().index());
-    this.applied = lag.isShared(status) && !learners.isEmpty() ? lag.ask(toApply) : null;
+    this.applied = learners.isEmpty() ? null : lag.ask(toApply);
   }
 
   /** What a learner still lacks, or null. Repeats the question once per tick. */

@@ -148,8 +148,7 @@ public final class RecoveryService {
   }
 
   private boolean canAnswer(long host) {
-    return context.transport.carriesMemberQueries()
-        && context.transport.isReachable(host)
+    return context.transport.isReachable(host)
         && peers.supportsLevel(host, GROUP_RECOVERY.level());
   }
 
