@@ -26,9 +26,6 @@ public enum GatedFeature {
    */
   FOUNDING_IDS(1),
 
-  /** A deadline that is already overdue when it is set does not wait for the next batch. */
-  EXACT_DEADLINES(3),
-
   /** Members compare hashes of their state, and a state that differs can be replaced. */
   STATE_CHECKS(3),
 

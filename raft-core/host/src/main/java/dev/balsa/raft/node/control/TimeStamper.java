@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.control;
 
-import static dev.balsa.raft.model.GatedFeature.EXACT_DEADLINES;
-
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Propose;
 import dev.balsa.raft.model.Entry;
@@ -71,9 +69,6 @@ public final class TimeStamper implements GroupPart {
   private long announcedTerm;
   private boolean isStampWanted;
 
-  /** Stays true while a later configuration is uncommitted. */
-  private boolean hasExactDeadlines;
-
   public TimeStamper(
       HostContext context,
       GroupHandle group,
@@ -110,7 +105,6 @@ public final class TimeStamper implements GroupPart {
   @Override
   public void onStatus(Status status) {
     time.observe();
-    noteLevel(status);
     if (announcedTerm != status.hardState().term()
         && status.role() != RoleType.LEADER) {
       Member leader = status.membership().member(status.leader());
@@ -119,13 +113,6 @@ public final class TimeStamper implements GroupPart {
         polls.announce(leader.memberId());
       }
     }
-  }
-
-  private void noteLevel(Status status) {
-    hasExactDeadlines =
-        hasExactDeadlines
-            || (EXACT_DEADLINES.isOn(status.membership().featureLevel())
-                && status.membership().id().index() <= status.hardState().commit());
   }
 
   private @Nullable Refusal beforeProposal() {
@@ -236,13 +223,7 @@ public final class TimeStamper implements GroupPart {
   /** The leader's clock; null while it may not stamp. */
   private @Nullable QuorumClock knownTime(Status status) {
     QuorumClock current = clockOf(status);
-    boolean isKnown = current.update(status);
-    noteLevel(status);
-    // Before the level is committed the entry could not be exact. A member that lacks the code of
-    // the group's version would pass it, and miss the deadline that the others fire there.
-    boolean awaitsLevel =
-        !hasExactDeadlines && EXACT_DEADLINES.isOn(status.membership().featureLevel());
-    return isKnown && !awaitsLevel ? current : null;
+    return current.update(status) ? current : null;
   }
 
   private QuorumClock clockOf(Status status) {
@@ -271,9 +252,9 @@ public final class TimeStamper implements GroupPart {
     }
     boolean isBeforeRaise = control.hasNoTimerYet();
     byte[] entry =
-        hasExactDeadlines && !isBeforeRaise
-            ? control.exactTimeEntry(known.elapsed(), known.floor())
-            : control.timeEntry(known.elapsed(), known.floor());
+        isBeforeRaise
+            ? control.timeEntry(known.elapsed(), known.floor())
+            : control.exactTimeEntry(known.elapsed(), known.floor());
     ProposeResult result = core.proposeUnchecked(List.of(entry));
     if (result.isAccepted()) {
       isStampWanted = false;
