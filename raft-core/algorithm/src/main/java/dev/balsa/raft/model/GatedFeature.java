@@ -26,9 +26,6 @@ public enum GatedFeature {
    */
   FOUNDING_IDS(1),
 
-  /** Members compare hashes of their state, and a state that differs can be replaced. */
-  STATE_CHECKS(3),
-
   /** An exception from a command halts the group, and an operator can skip the command. */
   SKIPS(3),
 

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.check;
 
-import static dev.balsa.raft.model.GatedFeature.STATE_CHECKS;
-
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.RefusedException;
@@ -35,7 +33,7 @@ final class CheckRun {
   private static final int MAX_RETRIES = 3;
 
   /** For how many election timeouts a new or restarted group may lack its feature level. */
-  private static final int LEVEL_TIMEOUTS = 3;
+  private static final int CONFIGURATION_TIMEOUTS = 3;
 
   private enum Step {
     START,
@@ -144,13 +142,9 @@ final class CheckRun {
       boot = CheckSchedule.mix(boot) + context.identity.bootEpoch();
       id = CheckSchedule.mix(boot) + context.pollsSent.incrementAndGet();
       gather(Step.ANNOUNCE, 0, now);
-    } else if (now - stepBegan >= (long) LEVEL_TIMEOUTS * context.options.electionTicks()) {
-      int level = status.membership().featureLevel();
+    } else if (now - stepBegan >= (long) CONFIGURATION_TIMEOUTS * context.options.electionTicks()) {
       String why =
-          !STATE_CHECKS.isOn(level)
-              ? "a state check needs feature level %s, and group %s is at level %s; start all members with this release of Balsa, then call raiseFeatureLevel()"
-                  .formatted(STATE_CHECKS.level(), status.group(), level)
-              : "a state check needs a committed configuration; try again when the group has a leader and no membership change is in progress";
+          "a state check needs a committed configuration; try again when the group has a leader and no membership change is in progress";
       throw new CompletionException(
           new RefusedException(new Refusal(Refusal.Reason.INVALID_CHANGE, status.leader(), why)));
     }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.recovery;
 
-import static dev.balsa.raft.model.GatedFeature.STATE_CHECKS;
-
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.ReplicaCondition.Use;
@@ -96,13 +94,6 @@ public final class StateReplacement implements GroupPart {
     }
     if (status.membership().isSoleVoter(self)) {
       return invalid(status, "no other voter can supply the state; add one, or restore a backup");
-    }
-    // An earlier release would not start without the snapshot that is set aside.
-    if (!STATE_CHECKS.isOn(status.membership().featureLevel())) {
-      return invalid(
-          status,
-          "replaceState needs feature level %s, and the group is at level %s; upgrade all members and call raiseFeatureLevel"
-              .formatted(STATE_CHECKS.level(), status.membership().featureLevel()));
     }
     return null;
   }
