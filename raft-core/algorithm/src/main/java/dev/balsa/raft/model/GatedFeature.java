@@ -26,9 +26,6 @@ public enum GatedFeature {
    */
   FOUNDING_IDS(1),
 
-  /** An exception from a command halts the group, and an operator can skip the command. */
-  SKIPS(3),
-
   /**
    * A leader has no lease once it has appended the loss of its own vote, so its successor need not
    * wait.
