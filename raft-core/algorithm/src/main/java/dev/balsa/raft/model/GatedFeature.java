@@ -41,9 +41,6 @@ public enum GatedFeature {
   /** The catalog records the replicas that each host stores, and which shards are lost. */
   SHARD_INVENTORIES(3),
 
-  /** A raise of the application version can carry a migration. */
-  MIGRATIONS(4),
-
   /** The leader skips a command that halts the group, if the options allow it. */
   AUTOMATIC_SKIPS(4),
 

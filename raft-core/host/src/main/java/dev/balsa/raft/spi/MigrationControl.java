@@ -20,9 +20,6 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 @SuppressWarnings("InvalidBlockTag") // javadoc knows @hidden
 public interface MigrationControl {
-  /** The feature level that a raise with a migration needs. */
-  int FEATURE_LEVEL = 4;
-
   /** The digest of code without migrations. */
   long NONE = 0;
 

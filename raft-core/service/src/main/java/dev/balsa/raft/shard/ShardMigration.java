@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
-import static dev.balsa.raft.model.GatedFeature.MIGRATIONS;
-
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
@@ -56,7 +54,7 @@ final class ShardMigration {
   boolean isServiceNew() {
     int supported = cluster.catalog().supportedVersion();
     return cluster.node().applicationVersion() < supported
-        && ((MIGRATIONS.isOn(cluster.wantedLevel()) && isNeededFor(supported))
+        && (isNeededFor(supported)
             || (migrations != null && migrations.needsFirstRaise()))
         && cluster.catalog().shards.values().stream().allMatch(ShardMigration::isNew);
   }
@@ -86,15 +84,8 @@ final class ShardMigration {
 
   /** Null while the shard waits for the operator. */
   @Nullable CompletableFuture<?> next(int version) {
-    int level = cluster.wantedLevel();
     if (refusals.holds(node.group())) {
       return null;
-    } else if (!MIGRATIONS.isOn(level)) {
-      throw new IllegalStateException(
-          "the migration to version %s needs feature level %s; raise the catalog's level"
-              .formatted(version, MIGRATIONS.level()));
-    } else if (!MIGRATIONS.isOn(node.status().membership().featureLevel())) {
-      return node.raiseFeatureLevelTo(level);
     }
     // The read waits for an attempt whose outcome was unknown.
     return node.readIndex().thenCompose(index -> attemptOrReport(version));

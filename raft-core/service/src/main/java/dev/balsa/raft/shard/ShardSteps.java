@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
-import static dev.balsa.raft.model.GatedFeature.MIGRATIONS;
-
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
@@ -235,9 +233,7 @@ final class ShardSteps {
   private boolean canRaise() {
     int version = cluster.node().applicationVersion();
     return node.applicationVersion() < version
-        && !cluster.catalog().refusals.holds(id)
-        && (MIGRATIONS.isOn(cluster.wantedLevel())
-            || !new ShardMigration(cluster, shard, node).isNeededFor(version));
+        && !cluster.catalog().refusals.holds(id);
   }
 
   private @Nullable CompletableFuture<?> raise(Status status, ShardMigration migration) {

@@ -2,7 +2,6 @@
 package dev.balsa.raft.simulator.host;
 
 import static dev.balsa.raft.model.GatedFeature.CHOSEN_GROUP_SIZES;
-import static dev.balsa.raft.model.GatedFeature.MIGRATIONS;
 
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
