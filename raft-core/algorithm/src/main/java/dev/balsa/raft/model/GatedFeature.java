@@ -41,9 +41,6 @@ public enum GatedFeature {
   /** The catalog records the replicas that each host stores, and which shards are lost. */
   SHARD_INVENTORIES(3),
 
-  /** The leader skips a command that halts the group, if the options allow it. */
-  AUTOMATIC_SKIPS(4),
-
   /** An entry records the feature level for a state machine whose results depend on it. */
   LOGGED_LEVEL(4),
 

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.apply;
 
-import static dev.balsa.raft.model.GatedFeature.AUTOMATIC_SKIPS;
-
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.Member;
@@ -79,9 +77,6 @@ final class SkipPolicy {
 
   private @Nullable String obstacle(Entry entry, Status status) {
     Membership members = status.membership();
-    if (!AUTOMATIC_SKIPS.isOn(members.featureLevel())) {
-      return "the group is below feature level " + AUTOMATIC_SKIPS.level();
-    }
     // An entry is durable before it is applied, so an earlier run could answer only those that it
     // left in the log.
     if (entry.index() <= lastAtStart.index() && entry.term() <= lastAtStart.term()) {
