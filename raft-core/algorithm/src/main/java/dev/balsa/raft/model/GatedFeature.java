@@ -41,9 +41,6 @@ public enum GatedFeature {
   /** The catalog records the replicas that each host stores, and which shards are lost. */
   SHARD_INVENTORIES(3),
 
-  /** An entry records the feature level for a state machine whose results depend on it. */
-  LOGGED_LEVEL(4),
-
   /** Row mappers get exact conversions instead of the driver's. */
   EXACT_SQL_VALUES(4),
 
