@@ -61,9 +61,6 @@ public enum GatedFeature {
   /** The service id survives a restore or a recovery. */
   PERMANENT_SERVICE_ID(4),
 
-  /** A restore can replace a deleted or live shard. */
-  SHARD_REPLACEMENT(4),
-
   /** The catalog records that a recovered group keeps one or two voters. */
   CHOSEN_GROUP_SIZES(4),
 
