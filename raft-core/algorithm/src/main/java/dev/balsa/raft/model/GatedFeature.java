@@ -64,11 +64,6 @@ public enum GatedFeature {
   /** The catalog records that a recovered group keeps one or two voters. */
   CHOSEN_GROUP_SIZES(4),
 
-  /**
-   * After a start, a member compares the end of its log with the leader's, instead of one entry.
-   */
-  LOG_TAIL_CHECKS(4),
-
   /** Voters exchange notices before leadership transfers. */
   VOTER_NOTICES(4),
 

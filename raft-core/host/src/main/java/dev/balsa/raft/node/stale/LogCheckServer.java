@@ -49,8 +49,6 @@ public final class LogCheckServer {
                   onQuery(group, check);
                 } else if (context.directory.hasFinding()) {
                   proof.onAnswer(group, check);
-                } else {
-                  FirstLeaderCheck.onAnswer(context, groups.find(group), check);
                 }
               }));
     }

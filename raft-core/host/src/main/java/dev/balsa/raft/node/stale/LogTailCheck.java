@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.stale;
 
-import static dev.balsa.raft.model.GatedFeature.LOG_TAIL_CHECKS;
-
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.InstallSnapshot;
@@ -80,7 +78,7 @@ public final class LogTailCheck implements GroupPart {
     this.deliver = deliver;
     Status status = core.status();
     this.isPending =
-        LOG_TAIL_CHECKS.isOn(status.membership().featureLevel()) && status.last().index() > 1;
+        status.last().index() > 1;
   }
 
   @Override
