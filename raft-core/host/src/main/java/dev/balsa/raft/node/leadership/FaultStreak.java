@@ -21,14 +21,10 @@ final class FaultStreak {
   /** A streak ends after so many stall times without its fault. */
   private static final int RESET_STALLS = 8;
 
-  /** Without notices, leadership must return within so many stall times to continue a streak. */
-  private static final int MAX_ROUND_STALLS = 64;
-
   /** The waits are 0, 1, 5, 21, 85 and 341 stall times. */
   private static final int MAX_STEPS = 5;
 
-  /** {@code term} is the last in which this member led with the fault. */
-  private record Streak(int length, long seenAt, long term) {}
+  private record Streak(int length, long seenAt) {}
 
   private final VoterNotices notices;
   private final long stallTicks;
@@ -49,7 +45,7 @@ final class FaultStreak {
   }
 
   private void onNotice(ByteBuffer notice, long now) {
-    streaks.put(notice.get(), new Streak(notice.get(), now, Long.MAX_VALUE));
+    streaks.put(notice.get(), new Streak(notice.get(), now));
     current = null;
   }
 
@@ -59,10 +55,9 @@ final class FaultStreak {
    */
   boolean mayLeave(LeaderFault fault, Status status, long now) {
     int voters = status.membership().voters().size();
-    long term = status.hardState().term();
     Streak streak = streaks.get(fault.code);
-    int length = streak == null ? 0 : lengthOf(streak, voters, term, now);
-    streaks.put(fault.code, new Streak(length, now, term));
+    int length = streak == null || now - streak.seenAt > RESET_STALLS * stallTicks ? 0 : streak.length;
+    streaks.put(fault.code, new Streak(length, now));
     if (fault != current || streak == null || now - streak.seenAt > stallTicks / 2) {
       current = fault;
       since = now;
@@ -74,20 +69,10 @@ final class FaultStreak {
     return now - since >= stalls * stallTicks;
   }
 
-  private int lengthOf(Streak streak, int voters, long term, long now) {
-    long age = now - streak.seenAt;
-    boolean hasGoneAround = term - streak.term >= voters && age <= MAX_ROUND_STALLS * stallTicks;
-    if (!notices.isAvailable() && streak.length > 0 && hasGoneAround) {
-      // No notice says so, but the other voters have left too since this member did.
-      return streak.length + voters - 1;
-    }
-    return age > RESET_STALLS * stallTicks ? 0 : streak.length;
-  }
-
   /** This leader has begun a transfer for the fault. Repeated attempts count once. */
-  void onLeaving(LeaderFault fault, long term, long now) {
+  void onLeaving(LeaderFault fault, long now) {
     int length = Math.min(Byte.MAX_VALUE, predecessors + 1);
-    streaks.put(fault.code, new Streak(length, now, term));
+    streaks.put(fault.code, new Streak(length, now));
     notices.sendToAll(new byte[] {fault.code, (byte) length});
   }
 }

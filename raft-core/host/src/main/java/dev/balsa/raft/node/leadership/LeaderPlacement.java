@@ -50,9 +50,6 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
   /** For how many election timeouts a target has to keep leadership that was balanced to it. */
   private static final int PROBATION_TIMEOUTS = 32;
 
-  /** Where links cannot be probed, a target that loses its election waits 8 times as long. */
-  private static final int LOST_ELECTION_DOUBLINGS = 3;
-
   private final HostContext context;
   private final GroupHandle group;
   private final GroupCore core;
@@ -139,9 +136,9 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
     this.electionTicks = context.options.electionTicks();
     this.commits = new CommitAge(electionTicks / 2);
     this.recentCommits = new CommitAge(electionTicks);
-    VoterNotices reach = new VoterNotices(context.transport, core, queries, Topics.REACH);
+    VoterNotices reach = new VoterNotices(core, queries, Topics.REACH);
     this.probes = new ReachProbes(group, core, reach, electionTicks);
-    VoterNotices faults = new VoterNotices(context.transport, core, queries, Topics.LEADER_FAULT);
+    VoterNotices faults = new VoterNotices(core, queries, Topics.LEADER_FAULT);
     this.streak = new FaultStreak(faults, lag.stallTicks(), group::ticks);
     core.judgeLagBy(() -> recentCommits.oldIndex(group.ticks()));
   }
@@ -204,9 +201,6 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
       if (status.leader() != transferee) {
         isFullAndReelected = isLeader;
         backoff(faultBackoffs, transferee).onEvent(group.ticks());
-        for (int i = 0; i < LOST_ELECTION_DOUBLINGS && !probes.isAvailable(); i++) {
-          backoff(backoffs, transferee).onEvent(group.ticks());
-        }
       }
       transferee = 0;
     }
@@ -354,7 +348,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
     if (fault == fault()
         && mayRelieve(core.status(), peer)
         && maybeTransfer(peer, faultBackoffs, fault.isPinned, fault.cause)) {
-      streak.onLeaving(fault, core.status().hardState().term(), group.ticks());
+      streak.onLeaving(fault, group.ticks());
     }
   }
 

@@ -57,16 +57,12 @@ final class ReachProbes {
     Probe probe =
         new Probe(
             group.ticks(), needsAll, then, earlier == null ? new TreeMap<>() : earlier.reachedAt);
-    if (!notices.isAvailable() || isConfirmed(target, probe)) {
+    if (isConfirmed(target, probe)) {
       then.run();
     } else {
       probes.put(target, probe);
       notices.send(target, encode(ASK, 0));
     }
-  }
-
-  boolean isAvailable() {
-    return notices.isAvailable();
   }
 
   /** When this peer was last asked without success; -1 if it was not. */
