@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.peers;
 
-import static dev.balsa.raft.model.GatedFeature.FOUNDING_NOTES;
 import static dev.balsa.raft.node.context.GroupHealth.CATALOG_GROUP;
 
 import dev.balsa.raft.message.MemberQuery;
@@ -319,8 +318,7 @@ public final class Successors {
   }
 
   private void ask(long peer) {
-    if (FOUNDING_NOTES.isOn(peers.reports().featureLevel(peer))
-        && context.transport.isReachable(peer)) {
+    if (context.transport.isReachable(peer)) {
       List<FoundingNote> notes =
           replicas().filter(note -> isCatalogOut() || note.mayEndAny()).toList();
       send(peer, false, encode(rotated(notes), 4 * MAX_NOTES));
