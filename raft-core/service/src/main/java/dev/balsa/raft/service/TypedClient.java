@@ -255,7 +255,7 @@ public final class TypedClient<C, R> {
         retryTime,
         Route::current,
         (encoded, first) ->
-            new Attempts.Keyed<>(
+            new KeyedAttempts<>(
                 new Operation.Keyed(key, encoded.payload()), owner, originOf(encoded, 0), first));
   }
 
@@ -304,8 +304,7 @@ public final class TypedClient<C, R> {
   }
 
   /**
-   * Opens a session whose commands are applied in the order of their calls, with retries. It needs
-   * feature level 5. The session gives up when its oldest command has had no result for the
+   * Opens a session whose commands are applied in the order of their calls, with retries. The session gives up when its oldest command has had no result for the
    * {@linkplain #withRetryTime retry time}, or when none of this client's members runs.
    */
   public CompletableFuture<OrderedSession<C, Applied<R>>> openOrderedSession() {
@@ -313,7 +312,7 @@ public final class TypedClient<C, R> {
     return start(
         first -> {
           opener.set(first);
-          return new Attempts.AtOrderedLevel<>(attemptOf(new Operation.Open(true), Origin.BYTES));
+          return attemptOf(new Operation.Open(true), Origin.BYTES);
         },
         retryTime,
         Route::current,

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.cluster;
 
-import static dev.balsa.raft.model.GatedFeature.ORDERED_SESSIONS;
-
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.OrderedSession;
@@ -45,7 +43,6 @@ final class OrderedClients {
   void maybeCallAt(ShardReplica at) {
     ShardReplica.Run run = at.run();
     if (run == null
-        || !ORDERED_SESSIONS.isOn(run.node().status().membership().featureLevel())
         || random.oneIn(2)) {
       return;
     }
