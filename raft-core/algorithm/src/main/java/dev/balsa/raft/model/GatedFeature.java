@@ -64,9 +64,6 @@ public enum GatedFeature {
   /** The catalog records that a recovered group keeps one or two voters. */
   CHOSEN_GROUP_SIZES(4),
 
-  /** A state check also hashes the derived state of a machine on the heap. */
-  DERIVED_STATE_CHECKS(5),
-
   /** A recovered group's configuration records where it left the old log. */
   RECOVERY_BRANCHES(5),
 

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.check;
 
-import static dev.balsa.raft.model.GatedFeature.DERIVED_STATE_CHECKS;
-
 import dev.balsa.raft.node.check.Answer.Stage;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.HeapViews;
@@ -37,7 +35,6 @@ final class LocalChecks implements CheckControl.Observer {
   private final CheckControl control;
   private final HeapViews views;
   private final ReleaseComparison releases;
-  private volatile boolean hashesDerivedState;
   private volatile OptionalLong hashedBytes = OptionalLong.empty();
 
   // Guarded by this. By check id; the one that was asked about last is last.
@@ -61,12 +58,6 @@ final class LocalChecks implements CheckControl.Observer {
   /** The size of the state when this replica last hashed it; empty before the first time. */
   OptionalLong hashedBytes() {
     return hashedBytes;
-  }
-
-  /** Sets the group's feature level, before a check is announced. */
-  void setFeatureLevel(int level) {
-    // A member of an earlier release cannot read an answer with a derived hash.
-    hashesDerivedState = DERIVED_STATE_CHECKS.isOn(level);
   }
 
   /**
@@ -155,7 +146,7 @@ final class LocalChecks implements CheckControl.Observer {
       return;
     }
     // Releases that hash a derived state differently must not be compared.
-    long format = view.format() + (hashesDerivedState ? control.derivedFormat() : 0);
+    long format = view.format() + control.derivedFormat();
     Answer sessionsOnly = new Answer(Stage.DONE, 0, format, view.sessions(), "");
     Snapshot derived = derivedState(index);
     if (derived == null) {
@@ -180,7 +171,7 @@ final class LocalChecks implements CheckControl.Observer {
   private @Nullable Snapshot derivedState(long index) {
     try {
       long before = context.clock.nanoTime();
-      Snapshot state = hashesDerivedState ? control.derivedState() : null;
+      Snapshot state = control.derivedState();
       views.onViewed("state()", before);
       return state;
     } catch (RuntimeException e) {

@@ -94,7 +94,6 @@ public final class StateChecks implements GroupPart {
     if (question.length == Gathering.QUESTION_BYTES) {
       ByteBuffer in = ByteBuffer.wrap(question);
       Status status = core.status();
-      local.setFeatureLevel(status.membership().featureLevel());
       reply.accept(local.answer(in.getLong(), in.getLong(), status.appliedIndex()).encode());
     }
   }
