@@ -70,9 +70,6 @@ public enum GatedFeature {
   /** The state keeps a hash of each migration, so that a later edit causes a warning. */
   MIGRATION_HASHES(5),
 
-  /** A member reports the result of its trial of a migration. */
-  MIGRATION_TRIALS(5),
-
   /**
    * A migration is refused, instead of halting the group, in further cases where existing rows do
    * not fit a new column.

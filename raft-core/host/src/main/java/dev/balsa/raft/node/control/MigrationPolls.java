@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.control;
 
-import static dev.balsa.raft.model.GatedFeature.MIGRATION_TRIALS;
-
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.Poll;
 import dev.balsa.raft.node.context.Topics;
@@ -28,10 +26,8 @@ public final class MigrationPolls {
   private static final int TRIAL_QUESTION_BYTES = Integer.BYTES + 1;
 
   public final MigrationControl migrations;
-  private final LongToIntFunction supportedLevels;
   private final MachineControl control;
   private final MemberQueries queries;
-  private final long self;
 
   /** What a member's code has; see {@link MigrationControl#digest}. */
   public record Answer(int supportedVersion, long digest) {
@@ -61,13 +57,10 @@ public final class MigrationPolls {
   public MigrationPolls(
       HostContext context,
       MemberQueries queries,
-      MachineControl control,
-      LongToIntFunction supportedLevels) {
-    this.supportedLevels = supportedLevels;
+      MachineControl control) {
     this.migrations = control.migrationControl().orElseThrow();
     this.control = control;
     this.queries = queries;
-    this.self = context.identity.member().id();
     migrations.observe(context.migrationPause::onRunning);
     queries.answer(
         Topics.MIGRATIONS,
@@ -94,12 +87,6 @@ public final class MigrationPolls {
     Poll<byte[]> poll = queries.open(Topics.MIGRATIONS, question);
     reportTrial(version, answer -> poll.record(self, answer));
     return poll;
-  }
-
-  /** Whether this member's release tries migrations. */
-  public boolean runsTrials(long member) {
-    // A release that has the feature answers, whichever level the group uses.
-    return member == self || MIGRATION_TRIALS.isOn(supportedLevels.applyAsInt(member));
   }
 
   private void reportTrial(int version, Consumer<byte[]> reply) {
