@@ -91,9 +91,6 @@ public enum GatedFeature {
   /** SQL libraries can use transactions and table metadata inside a command. */
   SQL_TRANSACTIONS(6),
 
-  /** The log records the feature level for every typed state machine. */
-  LOGGED_LEVEL_FOR_ALL(7),
-
   /** Sessions keep working when idempotency keys fill the session table or a caller's share. */
   SESSION_ALLOWANCE(7),
 

@@ -35,7 +35,6 @@ final class RecordedSettings implements MachineControl.Settings, Shapes.Source {
   private static final byte[] ROW = {SessionRows.SETTINGS};
   private static final byte[] LEVEL_ROW = {SessionRows.LEVEL};
 
-  private final BooleanSupplier usesLevel;
   private final Shapes ownShapes;
   private volatile List<Long> ownSchema = List.of();
   private volatile int version = 1;
@@ -51,8 +50,7 @@ final class RecordedSettings implements MachineControl.Settings, Shapes.Source {
   private volatile boolean hasState;
   private volatile boolean isImported;
 
-  RecordedSettings(Shapes own, BooleanSupplier usesLevel) {
-    this.usesLevel = usesLevel;
+  RecordedSettings(Shapes own) {
     if (own.isRecordable()) {
       ownShapes = own;
     } else {
@@ -109,8 +107,7 @@ final class RecordedSettings implements MachineControl.Settings, Shapes.Source {
 
   @Override
   public boolean lacksFeatureLevel(int level) {
-    return current.featureLevel() < level
-        && (GatedFeature.LOGGED_LEVEL_FOR_ALL.isOn(level) || usesLevel.getAsBoolean());
+    return current.featureLevel() < level;
   }
 
   @Override
