@@ -97,9 +97,6 @@ public enum GatedFeature {
   /** A full session table drops only as many rows of expired keys as it must. */
   GRADUAL_KEY_REMOVAL(7),
 
-  /** No member scans its whole session table at a tick, so a large table may tick often too. */
-  FREQUENT_TICKS(7),
-
   /** If {@code canonicalState()} returns the snapshot, the state's hash omits the sessions. */
   SNAPSHOT_HASH_WITHOUT_SESSIONS(7),
 

@@ -25,15 +25,8 @@ final class TickBudget {
 
   private static final int MAX_KEYS = 8192;
 
-  /** How many rows an older release may have to scan for each key that a tick covers. */
-  private static final int SCANNED_ROWS_PER_KEY = 64;
-
-  private final IntSupplier featureLevel;
-
   /** The rows of keys, live and expired. */
   private final NavigableMap<Long, int[]> rowsByTime = new TreeMap<>();
-
-  private long totalRows;
 
   /** Since the last tick. */
   private long newKeys;
@@ -41,12 +34,7 @@ final class TickBudget {
   private long callers;
   private long rowsPerTick;
 
-  TickBudget(IntSupplier featureLevel) {
-    this.featureLevel = featureLevel;
-  }
-
   void count(long millis, int sign) {
-    totalRows += sign;
     int[] rows = rowsByTime.computeIfAbsent(millis, time -> new int[1]);
     rows[0] += sign;
     if (rows[0] == 0) {
@@ -72,12 +60,12 @@ final class TickBudget {
 
   /** Whether so many keys have the current time that the clock should move on. */
   boolean wantsTick() {
-    return newKeys >= Math.max(minRows(), Math.min(MAX_KEYS, callers * KEYS_PER_CALLER));
+    return newKeys >= Math.max(KEYS, Math.min(MAX_KEYS, callers * KEYS_PER_CALLER));
   }
 
   /** The time that the next tick should not pass, if rows are due at this age. */
   long nextStopMillis(long ageMillis) {
-    long limit = Math.max(minRows(), rowsPerTick);
+    long limit = Math.max(KEYS, rowsPerTick);
     long covered = 0;
     for (Map.Entry<Long, int[]> rows : rowsByTime.entrySet()) {
       if (covered > 0 && covered + rows.getValue()[0] > limit) {
@@ -86,15 +74,5 @@ final class TickBudget {
       covered += rows.getValue()[0];
     }
     return Long.MAX_VALUE;
-  }
-
-  /**
-   * Older releases scan the whole table at each tick. With frequent ticks, such a member would fall
-   * behind during an upgrade, and replay its log slowly after a rollback.
-   */
-  private long minRows() {
-    return GatedFeature.FREQUENT_TICKS.isOn(featureLevel.getAsInt())
-        ? KEYS
-        : Math.max(KEYS, totalRows / SCANNED_ROWS_PER_KEY);
   }
 }

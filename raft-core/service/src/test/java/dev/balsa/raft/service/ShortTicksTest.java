@@ -96,24 +96,9 @@ class ShortTicksTest {
     assertThat(rows().stampedUntil(SessionRows.KEY_BYTES, Long.MAX_VALUE)).hasSize(100);
   }
 
-  @ParameterizedTest
-  @CsvSource({"0, 1000", "6, 1000", "7, 256"})
-  void aLargeTableTicksLessOftenWhileAnOlderReleaseMayScanIt(int level, int keysPerTick) {
-    TickBudget budget = new TickBudget(() -> level);
-    for (int row = 0; row < 64_000; row++) {
-      budget.count(Math.min(row, 2000), 1);
-    }
-    assertThat(budget.nextStopMillis(1)).isEqualTo(keysPerTick);
-    for (int key = 0; key < keysPerTick; key++) {
-      assertThat(budget.wantsTick()).isFalse();
-      budget.onNewKey();
-    }
-    assertThat(budget.wantsTick()).isTrue();
-  }
-
   @Test
   void aTickCoversMoreRowsWhenMoreKeysArriveBetweenTicks() {
-    TickBudget budget = new TickBudget(() -> 7);
+    TickBudget budget = new TickBudget();
     for (int row = 0; row < 10_000; row++) {
       budget.count(row / 100, 1);
     }
