@@ -155,15 +155,7 @@ final class Calls {
   }
 
   List<StoredReplica> unexpected() throws InterruptedException {
-    if (SHARD_INVENTORIES.isOn(survey.group(0).getFeatureLevel())) {
-      return placement().getUnexpectedList();
-    }
-    // Below that level each host knows only its own.
-    List<StoredReplica> all = new ArrayList<>();
-    for (Survey.Host host : survey.answered.values()) {
-      all.addAll(placementOn(host).getUnexpectedList());
-    }
-    return all;
+    return placement().getUnexpectedList();
   }
 
   <T> T read(Rpc<T> rpc) throws InterruptedException {

@@ -143,10 +143,6 @@ final class RebalanceCommand extends PlacementCommands.Planned {
     // Every host has a replica of the catalog, so its voters are no part of the counts.
     Map<Long, List<Long>> catalog = Map.of(Shards.CATALOG_GROUP, catalogVoters(survey));
     List<Move> moves = new ArrayList<>(Rebalancer.plan(zones, hosts, catalog, (id, host) -> true));
-    if (!moves.isEmpty() && !SHARD_INVENTORIES.isOn(survey.group(0).getFeatureLevel())) {
-      warnings.add("the catalog's voters can move only after 'raise-level'");
-      moves.clear();
-    }
     // A host cannot take a shard of which it keeps an unexpected replica.
     Set<List<Long>> kept =
         calls.unexpected().stream()

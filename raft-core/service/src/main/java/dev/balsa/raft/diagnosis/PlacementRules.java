@@ -60,9 +60,7 @@ record PlacementRules(ServiceRules service, GroupView group) {
         && Founding.generationOf(group.latest.founding().index()) > 0
         && !group.latest.founding().isCopy()
         && wanted.size() > group.voters.size()) {
-      String detail =
-          "since a recovery; to keep a smaller size, resize to that"
-              + (!CHOSEN_GROUP_SIZES.isOn(group.latest.level()) ? " after 'raise-level'" : "");
+      String detail = "since a recovery; to keep a smaller size, resize to that";
       group.add(TOO_FEW_REPLICAS, group.voters, detail, group.step(Action.RESIZE, wanted));
     }
   }

@@ -61,19 +61,11 @@ final class Administration {
     return this.<@Nullable Void>whenCurrent(step);
   }
 
-  /** As {@link #whenCurrent}, for a call that an earlier release could not apply. */
+  /** As {@link #whenCurrent}, but also waits until an old catalog has been lifted. */
   <T extends @Nullable Object> CompletableFuture<T> withInventory(
-      String call, Consumer<Dispatcher.Task<T>> step) {
+      Consumer<Dispatcher.Task<T>> step) {
     return this.<T>whenCurrent(
-        task -> {
-          int level = cluster.members().featureLevel();
-          if (!SHARD_INVENTORIES.isOn(level)) {
-            throw Catalog.invalid(
-                "%s needs feature level %s, and the catalog is at level %s; upgrade all hosts and raise the level"
-                    .formatted(call, SHARD_INVENTORIES.level(), level));
-          }
-          task.await(Dispatcher.NO_SHARD, cluster::keepsInventory, () -> step.accept(task));
-        });
+        task -> task.await(Dispatcher.NO_SHARD, cluster::keepsInventory, () -> step.accept(task)));
   }
 
   /** Keyed, so that a delayed attempt cannot start the operation a second time. */
@@ -226,24 +218,9 @@ final class Administration {
                 () -> awaitMove(task, id, operation, () -> endMove(task, move, operation))));
   }
 
-  /**
-   * Throws if only the operator can let it join: below feature level 3 nothing cancels that move.
-   */
   private boolean hasJoined(Change.Move move, long operation) {
     Placement shard = catalog.known(move.shard());
-    boolean isJoining = shard.operation() == operation && shard.phase() == Phase.JOINING;
-    if (isJoining
-        && !cluster.keepsInventory()
-        && shard.obsolete().containsKey(move.to())
-        && shard
-            .problem()
-            .equals(
-                ReplicaFailures.problemPrefix(move.to()) + Leftovers.problem(Leftovers.NO_PROOF))) {
-      throw new OutcomeUnknownException(
-          "the move waits, because host %s keeps an earlier replica of shard %s; call discardReplica on that host, or cancelMove"
-              .formatted(move.to(), move.shard()));
-    }
-    return !isJoining;
+    return shard.operation() != operation || shard.phase() != Phase.JOINING;
   }
 
   private void endMove(Dispatcher.Task<ShardInfo> task, Change.Move move, long operation) {

@@ -14,26 +14,16 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Threads.</b> Any; the steps run on the {@link Dispatcher}.
  */
 @NullMarked
-record LeftoverCalls(Cluster cluster, Administration calls, Leftovers local) {
+record LeftoverCalls(Cluster cluster, Administration calls) {
   List<UnexpectedReplica> list() {
-    return cluster.keepsInventory()
-        ? cluster.catalog().inventories.keySet().stream()
+    return cluster.catalog().inventories.keySet().stream()
             .flatMap(id -> cluster.unexpected(id).stream())
-            .toList()
-        : local.describe();
+            .toList();
   }
 
   CompletableFuture<@Nullable Void> discard(long id, long host) {
-    return calls.<@Nullable Void>whenCurrent(
+    return calls.<@Nullable Void>withInventory(
         task -> {
-          if (!cluster.keepsInventory()
-              && host == cluster.self()
-              && local.logs.containsKey(id)
-              && cluster.host().find(id).isEmpty()) {
-            task.mayHaveEffect = true;
-            task.then(local.delete(id), done -> task.result.complete(null));
-            return;
-          }
           BooleanSupplier timeout = cluster.timeout();
           calls.propose(
               task,
@@ -49,9 +39,7 @@ record LeftoverCalls(Cluster cluster, Administration calls, Leftovers local) {
   }
 
   CompletableFuture<ShardInfo> reinstate(long id, long host) {
-    return calls.withInventory(
-        "reinstateReplica",
-        task -> {
+    return calls.withInventory(task -> {
           Leftover leftover = require(id, host);
           if (leftover.verdict().deletes() || leftover.copy().last().index() == 0) {
             throw Catalog.invalid(
@@ -85,13 +73,8 @@ record LeftoverCalls(Cluster cluster, Administration calls, Leftovers local) {
     Leftover leftover = cluster.catalog().inventory(id).leftovers().get(host);
     if (leftover == null) {
       throw Catalog.invalid(
-          "host %s has reported no unexpected replica of shard %s; %s"
-              .formatted(
-                  host,
-                  id,
-                  cluster.keepsInventory()
-                      ? "see unexpectedReplicas"
-                      : "below feature level 3, make this call on the host that stores it"));
+          "host %s has reported no unexpected replica of shard %s; see unexpectedReplicas"
+.formatted(host, id));
     }
     return leftover;
   }

@@ -29,7 +29,6 @@ import org.slf4j.LoggerFactory;
 @NullMarked
 final class Leftovers {
   private static final Logger LOG = LoggerFactory.getLogger(ShardConstants.LOGGER_NAME);
-  static final String NO_PROOF = "below feature level 3 it cannot be compared with the shard's log";
 
   /**
    * The groups that were stored at the start or have run as a replica since, and are not deleted.
@@ -54,17 +53,6 @@ final class Leftovers {
     return "an unexpected replica is stopped and kept ("
         + reason
         + "); call discardReplica or reinstateReplica";
-  }
-
-  /** For a catalog that takes no reports yet. */
-  List<UnexpectedReplica> describe() {
-    List<UnexpectedReplica> found = new ArrayList<>();
-    logs.forEach(
-        (id, log) ->
-            found.add(
-                new Leftover(Leftover.Copy.of(log, cluster.self()), 0, Verdict.PENDING)
-                    .describe(id, cluster.self(), NO_PROOF)));
-    return found;
   }
 
   /** Whether the catalog lists a leftover or an obsolete replica on this host. */
@@ -127,15 +115,8 @@ final class Leftovers {
         && obsoleteBy(id) != null
         && (shard.phase() == Phase.DELETED || !shard.owns(cluster.self(), log.membership()))) {
       return reportCleaned(id);
-    } else if (cluster.keepsInventory()) {
-      return followVerdict(id, copy, startIndex);
-    } else if (shard == null || SHARD_INVENTORIES.isOn(cluster.members().featureLevel())) {
-      return null;
-    } else if (copy.last().index() == 0 || (obsoleteBy(id) != null && !copy.votes())) {
-      // Its own log shows that the group has gone on without its vote.
-      return delete(id);
     }
-    throw new IllegalStateException(problem(NO_PROOF));
+    return cluster.keepsInventory() ? followVerdict(id, copy, startIndex) : null;
   }
 
   /** The user has deleted one founding, and not whatever else is stored under its id. */

@@ -27,9 +27,7 @@ import org.jspecify.annotations.Nullable;
 record Resizing(Cluster cluster, Administration calls) {
   CompletableFuture<ShardInfo> resize(long id, List<Long> hosts) {
     Catalog catalog = cluster.catalog();
-    return calls.withInventory(
-        "resize",
-        task -> {
+    return calls.withInventory(task -> {
           Placement shard = catalog.live(id);
           List<Long> before = shard.replicas();
           requireHosts("shard " + id, hosts);
@@ -104,9 +102,7 @@ record Resizing(Cluster cluster, Administration calls) {
   }
 
   CompletableFuture<@Nullable Void> setCatalogVoters(List<Long> hosts) {
-    return calls.<@Nullable Void>withInventory(
-        "setCatalogVoters",
-        (Dispatcher.Task<@Nullable Void> task) -> {
+    return calls.<@Nullable Void>withInventory((Dispatcher.Task<@Nullable Void> task) -> {
           requireHosts("the catalog", hosts);
           List<Long> added = hosts.stream().filter(id -> !cluster.members().isVoter(id)).toList();
           calls.whenReachable(
@@ -151,7 +147,6 @@ record Resizing(Cluster cluster, Administration calls) {
                                 && !cluster.catalog().draining.contains(host))
                     .count();
     if (isChoice
-        && CHOSEN_GROUP_SIZES.isOn(cluster.members().featureLevel())
         && Founding.generationOf(founding.index()) > 0
         && !sizes.with(id, voters).equals(sizes)) {
       calls.propose(task, new Change.ChooseSize(id, voters), none -> next.run());

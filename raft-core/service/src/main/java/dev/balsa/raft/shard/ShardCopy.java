@@ -55,7 +55,7 @@ final class ShardCopy {
   }
 
   private CompletableFuture<Boolean> ifNeeded(Consumer<Dispatcher.Task<Boolean>> next) {
-    return restore.calls().withInventory("copying a shard", task -> checkHosts(task, next));
+    return restore.calls().withInventory(task -> checkHosts(task, next));
   }
 
   private void checkHosts(Dispatcher.Task<Boolean> task, Consumer<Dispatcher.Task<Boolean>> next) {

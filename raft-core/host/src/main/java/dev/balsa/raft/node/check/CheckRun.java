@@ -32,7 +32,7 @@ final class CheckRun {
   /** Each step that fails or collides with another member's check or a snapshot uses one. */
   private static final int MAX_RETRIES = 3;
 
-  /** For how many election timeouts a new or restarted group may lack its feature level. */
+  /** For how many election timeouts a check waits for a committed configuration. */
   private static final int CONFIGURATION_TIMEOUTS = 3;
 
   private enum Step {

@@ -36,7 +36,7 @@ public final class EmptyPeerSnapshots implements GroupPart {
     }
   }
 
-  /** A later group whose founder is absent stays below that feature level. */
+  /** An old group makes none before it has been lifted. */
   private static boolean canMakeCheckpoints(Status status) {
     return CHECKPOINTS.isOn(status.membership().featureLevel())
         && status.membership().id().index() <= status.appliedIndex();

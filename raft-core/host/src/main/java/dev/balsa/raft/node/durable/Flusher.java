@@ -106,7 +106,7 @@ public final class Flusher {
                 + CHECKPOINTS.level()
                 + " to compact the log, and the group is at level "
                 + level
-                + "; upgrade all members and call raiseFeatureLevel");
+                + "; it rises by itself under a leader of this release");
   }
 
   private long patienceTicks() {

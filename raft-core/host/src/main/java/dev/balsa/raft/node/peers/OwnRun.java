@@ -109,8 +109,7 @@ public final class OwnRun {
     if (reports.statesStage(peer)) {
       LogIdentity self = context.identity;
       Route route = new Route(self.member(), new MemberId(peer, reports.incarnation(peer)));
-      if (context.directory.withdrawals().supersedesOtherStarts()
-          && WITHDRAWALS.isOn(reports.featureLevel(peer))) {
+      if (context.directory.withdrawals().supersedesOtherStarts()) {
         byte[] mark = ByteBuffer.allocate(Long.BYTES).putLong(self.bootMark()).array();
         context.transport.send(
             0,

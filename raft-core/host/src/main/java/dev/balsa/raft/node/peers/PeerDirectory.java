@@ -182,16 +182,6 @@ public final class PeerDirectory {
     return running.find(GroupHealth.CATALOG_GROUP) != null;
   }
 
-  /** Whether this peer is known to support that feature level. For any thread. */
-  public boolean supportsLevel(long id, int level) {
-    int reported = reports.featureLevel(id);
-    return reported >= 0
-        ? reported >= level
-        : running.all().stream()
-            .map(PeerGroup::membership)
-            .anyMatch(membership -> membership.featureLevel() >= level && membership.contains(id));
-  }
-
   /** What this id is bound to, null if to nothing. For any thread. */
   Binding bindingOf(long id) {
     return bound.get(id);

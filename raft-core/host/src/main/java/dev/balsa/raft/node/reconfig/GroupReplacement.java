@@ -224,10 +224,7 @@ public final class GroupReplacement implements GroupPart {
 
   @Override
   public boolean takeOutgoing(Message message) {
-    // A replacement does not know its group's level, and a release at level 0 drops the
-    // connection, which all groups share, for a message that it cannot read.
-    if (message instanceof Replacement own
-        && peers.supportsLevel(own.to(), MEMBER_REPLACEMENT.level())) {
+    if (message instanceof Replacement own) {
       send(own);
     }
     return message instanceof Replacement;

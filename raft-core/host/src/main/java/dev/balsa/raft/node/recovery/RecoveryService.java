@@ -134,7 +134,7 @@ public final class RecoveryService {
   public CompletableFuture<Map<Long, String>> unhealthy(long group, Set<Long> hosts) {
     CompletableFuture<Map<Long, String>> result = new HostFuture<>(context.threads::isNeededToStop);
     Set<Long> asked = new TreeSet<>(hosts);
-    asked.removeIf(host -> host != self.id() && !canAnswer(host));
+    asked.removeIf(host -> host != self.id() && !context.transport.isReachable(host));
     Consumer<RecoveryPlanner> collect =
         found -> {
           Map<Long, String> problems = new TreeMap<>();
@@ -145,11 +145,6 @@ public final class RecoveryService {
         };
     new Survey(group, asked, REPORT, result, collect).poll();
     return result;
-  }
-
-  private boolean canAnswer(long host) {
-    return context.transport.isReachable(host)
-        && peers.supportsLevel(host, GROUP_RECOVERY.level());
   }
 
   private static boolean hasBegun(RecoveryPlan plan, ReplicaReport source) {
@@ -261,7 +256,7 @@ public final class RecoveryService {
     private void ask(long host) {
       if (host == self.id()) {
         answer(group, question, report -> reports.put(host, report));
-      } else if (peers.supportsLevel(host, GROUP_RECOVERY.level())) {
+      } else {
         peers.onStranger(host); // dials a host that has connected, and is in no configuration here
         send(group, new MemberId(host, 0), id, false, question);
       }

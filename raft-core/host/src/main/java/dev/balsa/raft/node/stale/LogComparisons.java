@@ -136,10 +136,7 @@ public final class LogComparisons {
     Membership named = context.directory.hasFinding() ? Membership.NONE : rules.latestMembers();
     peers.introduceVoters(id, named);
     for (long host : hostsToAsk(rules, comparison)) {
-      if (peers.supportsLevel(host, WITHDRAWALS.level())
-          || (WITHDRAWALS.isOn(named.featureLevel()) && named.isVoter(host))) {
         comparison.poll.ask(new MemberId(host, peers.reports().incarnation(host)));
-      }
     }
     // While the whole directory has a finding, LogProof reports for all groups.
     if (!context.directory.hasFinding() && comparison.rounds++ % BLOCKED_AFTER == 0) {
