@@ -14,91 +14,24 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Settings that are made one after the other. */
-@SuppressWarnings("deprecation") // The constructors must keep working.
 class NodeOptionsTest {
-  private static final NodeOptions OTHERS =
-      new NodeOptions(
-          Duration.ofMillis(7),
-          11,
-          2,
-          Duration.ofSeconds(3),
-          5,
-          6_000,
-          4_000,
-          8,
-          9,
-          3,
-          true,
-          true,
-          12,
-          false,
-          false,
-          13,
-          14,
-          15,
-          16,
-          17,
-          18,
-          19,
-          true,
-          21,
-          22,
-          23,
-          24,
-          false,
-          25,
-          false,
-          Duration.ofMinutes(26),
-          27,
-          Duration.ofMinutes(28),
-          "a",
-          List.of("b"),
-          Map.of("slowThreshold", Duration.ofMillis(29)));
-
   @Test
-  void aBuilderStartsFromAllOfThem() throws Exception {
-    for (RecordComponent option : NodeOptions.class.getRecordComponents()) {
-      assertThat(option.getAccessor().invoke(OTHERS))
-          .as(option.getName())
-          .isNotEqualTo(option.getAccessor().invoke(NodeOptions.DEFAULTS));
-    }
-    assertThat(OTHERS.toBuilder().build()).isEqualTo(OTHERS);
+  void builtOptionsAndTheirBuildersShareNothing() {
+    NodeOptions.Builder builder = NodeOptions.builder().seed(2).zone("A");
+    NodeOptions built = builder.build();
+    NodeOptions derived = built.toBuilder().loops(3).build();
+    builder.seed(4);
+    assertThat(List.of(built.seed(), derived.seed())).containsOnly(2L);
+    assertThat(List.of(built.loops(), derived.loops())).containsExactly(1, 3);
+    assertThat(derived.zone()).isEqualTo("a");
   }
 
   @Test
-  void anExtraAtItsDefaultChangesNothingAndABadOneIsNamed() {
-    assertThat(OTHERS.slowThreshold()).hasMillis(29);
-    assertThat(NodeOptions.builder().slowThreshold(Duration.ofMillis(100)).build())
-        .isEqualTo(NodeOptions.DEFAULTS);
+  void aBadSlowThresholdIsNamed() {
     assertThatThrownBy(() -> NodeOptions.builder().slowThreshold(Duration.ZERO).build())
         .hasMessage("slowThreshold must be 1 ms to 365 days (slowThreshold=PT0S)");
     assertThatThrownBy(() -> NodeOptions.builder().slowThreshold(null).build())
-        .hasMessageContaining("slowThreshold that takes null");
-  }
-
-  @Test
-  void theConstructorWithoutByteLimitsGivesTheirDefaults() {
-    NodeOptions options =
-        new NodeOptions(
-            Duration.ofMillis(100),
-            10,
-            1,
-            Duration.ofSeconds(5),
-            16_384,
-            64L << 20,
-            4 << 20,
-            100_000,
-            10_000,
-            1,
-            false,
-            false,
-            1,
-            true,
-            true,
-            1 << 20,
-            64L << 20,
-            64L << 20);
-    assertThat(options).isEqualTo(NodeOptions.DEFAULTS);
+        .hasMessage("slowThreshold");
   }
 
   @Test

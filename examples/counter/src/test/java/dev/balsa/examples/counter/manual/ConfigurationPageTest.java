@@ -205,7 +205,7 @@ class ConfigurationPageTest {
   private static Object value(Object settings, String name) throws ReflectiveOperationException {
     Object value;
     if (settings instanceof NodeOptions) {
-      value = NodeOptions.class.getMethod(name).invoke(settings); // its extras have no field
+      value = NodeOptions.class.getMethod(name).invoke(settings);
     } else {
       Field field = settings.getClass().getDeclaredField(name);
       field.setAccessible(true);
