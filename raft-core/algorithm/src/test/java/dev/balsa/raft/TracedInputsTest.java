@@ -88,20 +88,4 @@ class TracedInputsTest {
     FetchRequest fetch = new FetchRequest(2, new IndexRange(1, 1), 1);
     heard(TraceEvent.Fetched.class, node -> node.onFetched(fetch, List.of()));
   }
-
-  @Test
-  @SuppressWarnings("deprecation")
-  void deprecatedTicksStillPassTheirTimeToTheTrace() {
-    List<TraceEvent> events = new ArrayList<>();
-    RawNode node =
-        new RawNode(
-            RaftConfig.builder(TestNode.memberId(1)).build(),
-            RecoveredLog.fresh(START),
-            0,
-            events::add);
-    node.tick(7);
-    node.tick(9, 2);
-    assertThat(events)
-        .containsSubsequence(new TraceEvent.Ticked(7, 1), new TraceEvent.Ticked(9, 2));
-  }
 }

@@ -62,84 +62,6 @@ public record SeedResult(
     long uncheckedRejections,
     SortedMap<String, Long> withheld) {
 
-  /** A result without withheld faults. */
-  public SeedResult(
-      long seed,
-      String violation,
-      String traceHash,
-      long events,
-      long virtualNanos,
-      long acknowledged,
-      long reads,
-      long refused,
-      long unknown,
-      long leaders,
-      long crashes,
-      SortedMap<String, Long> faults,
-      SortedSet<String> marks,
-      List<String> strikes,
-      String picture,
-      String lastEvents,
-      long uncheckedRejections) {
-    this(
-        seed,
-        violation,
-        traceHash,
-        events,
-        virtualNanos,
-        acknowledged,
-        reads,
-        refused,
-        unknown,
-        leaders,
-        crashes,
-        faults,
-        marks,
-        strikes,
-        picture,
-        lastEvents,
-        uncheckedRejections,
-        new TreeMap<>());
-  }
-
-  /** A result without unchecked rejections. */
-  public SeedResult(
-      long seed,
-      String violation,
-      String traceHash,
-      long events,
-      long virtualNanos,
-      long acknowledged,
-      long reads,
-      long refused,
-      long unknown,
-      long leaders,
-      long crashes,
-      SortedMap<String, Long> faults,
-      SortedSet<String> marks,
-      List<String> strikes,
-      String picture,
-      String lastEvents) {
-    this(
-        seed,
-        violation,
-        traceHash,
-        events,
-        virtualNanos,
-        acknowledged,
-        reads,
-        refused,
-        unknown,
-        leaders,
-        crashes,
-        faults,
-        marks,
-        strikes,
-        picture,
-        lastEvents,
-        0);
-  }
-
   public SeedResult {
     faults = Collections.unmodifiableSortedMap(new TreeMap<>(faults));
     marks = Collections.unmodifiableSortedSet(new TreeSet<>(marks));
@@ -263,11 +185,6 @@ public record SeedResult(
     SortedMap<String, Long> faults = new TreeMap<>();
     nemesis.begun().forEach((kind, count) -> faults.put(kind.toString(), count));
     return faults;
-  }
-
-  /** How many faults there were of all kinds. */
-  public long allFaults() {
-    return faults.values().stream().mapToLong(Long::longValue).sum();
   }
 
   /**

@@ -55,7 +55,7 @@ public record SimulationReport(
     SortedMap<Integer, Long> onTimeCalls) {
   /** No run yet. */
   public static final SimulationReport NONE =
-      new SimulationReport(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, new TreeMap<>(), new TreeMap<>());
+      new SimulationReport(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, new TreeMap<>(), new TreeMap<>(), 0, new TreeMap<>(), List.of(), new TreeMap<>());
 
   public SimulationReport {
     faults = Collections.unmodifiableSortedMap(new TreeMap<>(faults));
@@ -65,105 +65,6 @@ public record SimulationReport(
     outcomes = Collections.unmodifiableSortedMap(outcomes);
     warnings = List.copyOf(warnings);
     onTimeCalls = Collections.unmodifiableSortedMap(new TreeMap<>(onTimeCalls));
-  }
-
-  /** A report without calls of {@code onTime}. */
-  public SimulationReport(
-      long seeds,
-      long vacuous,
-      long events,
-      long virtualNanos,
-      long acknowledged,
-      long reads,
-      long refused,
-      long unknown,
-      long leaders,
-      long crashes,
-      SortedMap<String, Long> faults,
-      SortedMap<String, Long> marks,
-      long uncheckedRejections,
-      SortedMap<String, SortedMap<String, Long>> outcomes,
-      List<String> warnings) {
-    this(
-        seeds,
-        vacuous,
-        events,
-        virtualNanos,
-        acknowledged,
-        reads,
-        refused,
-        unknown,
-        leaders,
-        crashes,
-        faults,
-        marks,
-        uncheckedRejections,
-        outcomes,
-        warnings,
-        new TreeMap<>());
-  }
-
-  /** A report without outcomes and warnings. */
-  public SimulationReport(
-      long seeds,
-      long vacuous,
-      long events,
-      long virtualNanos,
-      long acknowledged,
-      long reads,
-      long refused,
-      long unknown,
-      long leaders,
-      long crashes,
-      SortedMap<String, Long> faults,
-      SortedMap<String, Long> marks,
-      long uncheckedRejections) {
-    this(
-        seeds,
-        vacuous,
-        events,
-        virtualNanos,
-        acknowledged,
-        reads,
-        refused,
-        unknown,
-        leaders,
-        crashes,
-        faults,
-        marks,
-        uncheckedRejections,
-        new TreeMap<>(),
-        List.of());
-  }
-
-  /** A report without unchecked rejections. */
-  public SimulationReport(
-      long seeds,
-      long vacuous,
-      long events,
-      long virtualNanos,
-      long acknowledged,
-      long reads,
-      long refused,
-      long unknown,
-      long leaders,
-      long crashes,
-      SortedMap<String, Long> faults,
-      SortedMap<String, Long> marks) {
-    this(
-        seeds,
-        vacuous,
-        events,
-        virtualNanos,
-        acknowledged,
-        reads,
-        refused,
-        unknown,
-        leaders,
-        crashes,
-        faults,
-        marks,
-        0);
   }
 
   /** The names of all rare situations that are looked for: those that the rules allow. */

@@ -104,64 +104,6 @@ public record Membership(
     }
   }
 
-  /** A configuration without a branch. */
-  public Membership(
-      EntryId id,
-      List<Member> members,
-      IdSet voters,
-      IdSet outgoingVoters,
-      IdSet learners,
-      IdSet learnersNext,
-      boolean autoLeave,
-      int featureLevel,
-      Founding founding,
-      boolean isLevelPending,
-      LeaseReads leaseReads,
-      long origin) {
-    this(
-        id,
-        members,
-        voters,
-        outgoingVoters,
-        learners,
-        learnersNext,
-        autoLeave,
-        featureLevel,
-        founding,
-        isLevelPending,
-        leaseReads,
-        origin,
-        Branch.NONE);
-  }
-
-  /** A configuration without an origin. */
-  public Membership(
-      EntryId id,
-      List<Member> members,
-      IdSet voters,
-      IdSet outgoingVoters,
-      IdSet learners,
-      IdSet learnersNext,
-      boolean autoLeave,
-      int featureLevel,
-      Founding founding,
-      boolean isLevelPending,
-      LeaseReads leaseReads) {
-    this(
-        id,
-        members,
-        voters,
-        outgoingVoters,
-        learners,
-        learnersNext,
-        autoLeave,
-        featureLevel,
-        founding,
-        isLevelPending,
-        leaseReads,
-        0);
-  }
-
   /** A configuration whose feature level is not pending, without lease reads. */
   public Membership(
       EntryId id,
@@ -173,18 +115,7 @@ public record Membership(
       boolean autoLeave,
       int featureLevel,
       Founding founding) {
-    this(
-        id,
-        members,
-        voters,
-        outgoingVoters,
-        learners,
-        learnersNext,
-        autoLeave,
-        featureLevel,
-        founding,
-        false,
-        LeaseReads.OFF);
+    this(id, members, voters, outgoingVoters, learners, learnersNext, autoLeave, featureLevel, founding, false, LeaseReads.OFF, 0, Branch.NONE);
   }
 
   /** A configuration without a founding id. */

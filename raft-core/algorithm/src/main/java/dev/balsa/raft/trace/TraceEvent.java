@@ -131,8 +131,8 @@ public sealed interface TraceEvent {
 
   // ---------------------------------------------------------------- local inputs
 
-  /** Time passed; {@code nowNanos} is what the host's monotonic clock said, or 0. */
-  record Ticked(long nowNanos, int ticks) implements TraceEvent {}
+  /** Time passed. */
+  record Ticked(int ticks) implements TraceEvent {}
 
   /** Commands were proposed here. */
   record Proposed(int count, ProposeResult result) implements TraceEvent {}

@@ -76,11 +76,8 @@ final class HostCalls {
     }
   }
 
-  @SuppressWarnings("deprecation")
   private void addTime() {
     add("tick/0", RawNode::tick);
-    add("tick/1", raw -> raw.tick(0));
-    add("tick/2", raw -> raw.tick(0, 2));
     add("advance/1", raw -> raw.advance(100));
     add("observeClock/1", raw -> raw.observeClock(1_000_000_000));
   }

@@ -79,14 +79,6 @@ public final class HealthAccess {
     return Objects.requireNonNull(calls).apply(node);
   }
 
-  /** The form of earlier releases, which counts no replacements. */
-  public static void registerNode(
-      Function<Object, Calls> callsOf,
-      Function<Object, ApplyProgress> progressOf,
-      Function<Object, ReplicaNotes> notesOf) {
-    registerNode(callsOf, progressOf, notesOf, node -> {});
-  }
-
   /** Counts a replaced host in the metrics of a {@code RaftNode}. */
   public static void countReplacement(Object node) {
     Objects.requireNonNull(replacements).accept(node);

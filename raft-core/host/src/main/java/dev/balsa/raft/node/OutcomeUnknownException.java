@@ -8,7 +8,6 @@ package dev.balsa.raft.node;
 public final class OutcomeUnknownException extends RaftException {
   private static final long serialVersionUID = 1;
 
-  // Null and false in an instance that an earlier release has serialized.
   private final String reasonName;
   private final boolean isPermanent;
 
@@ -41,6 +40,6 @@ public final class OutcomeUnknownException extends RaftException {
    */
   @Override
   public String reasonName() {
-    return reasonName == null ? "OUTCOME_UNKNOWN" : reasonName;
+    return reasonName;
   }
 }

@@ -102,16 +102,6 @@ public final class RaftHost implements AutoCloseable {
   }
 
   /**
-   * The same as {@link #manualBuilder}.
-   *
-   * @deprecated use {@link #manualBuilder}; unlike {@link #builder()}, this starts no threads
-   */
-  @Deprecated
-  public static Builder builder(NanoClock clock) {
-    return new Builder(clock);
-  }
-
-  /**
    * The highest {@linkplain dev.balsa.raft.model.Membership#featureLevel() feature level} that this
    * release of the library supports. See {@link RaftNode#raiseFeatureLevel}.
    */

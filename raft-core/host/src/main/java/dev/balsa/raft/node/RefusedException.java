@@ -54,7 +54,6 @@ public final class RefusedException extends RaftException {
   private final Refusal.Reason reason;
   private final boolean isSustainedOverload;
 
-  /** Null in an instance that an earlier release has serialized. */
   private final String code;
 
   public RefusedException(Refusal refusal) {
@@ -117,6 +116,6 @@ public final class RefusedException extends RaftException {
 
   @Override
   public String code() {
-    return code == null ? "" : code;
+    return code;
   }
 }

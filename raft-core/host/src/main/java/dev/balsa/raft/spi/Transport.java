@@ -304,56 +304,6 @@ public interface Transport extends AutoCloseable {
       foundings = List.copyOf(foundings);
     }
 
-    /** A handshake that states no foundings. */
-    public Handshake(
-        long clusterId,
-        MemberId from,
-        MemberId to,
-        long bootEpoch,
-        long bootMark,
-        String address,
-        int featureLevel,
-        boolean isReplacement,
-        List<Long> lineage,
-        Stage stage) {
-      this(
-          clusterId,
-          from,
-          to,
-          bootEpoch,
-          bootMark,
-          address,
-          featureLevel,
-          isReplacement,
-          lineage,
-          stage,
-          List.of());
-    }
-
-    /** A handshake with an {@linkplain Stage#UNKNOWN unknown} stage. */
-    public Handshake(
-        long clusterId,
-        MemberId from,
-        MemberId to,
-        long bootEpoch,
-        long bootMark,
-        String address,
-        int featureLevel,
-        boolean isReplacement,
-        List<Long> lineage) {
-      this(
-          clusterId,
-          from,
-          to,
-          bootEpoch,
-          bootMark,
-          address,
-          featureLevel,
-          isReplacement,
-          lineage,
-          Stage.UNKNOWN);
-    }
-
     /** A handshake of a member's first directory, without a lineage. */
     public Handshake(
         long clusterId,
@@ -363,13 +313,7 @@ public interface Transport extends AutoCloseable {
         long bootMark,
         String address,
         int featureLevel) {
-      this(clusterId, from, to, bootEpoch, bootMark, address, featureLevel, false, List.of());
-    }
-
-    /** A handshake with an {@linkplain #UNKNOWN_FEATURE_LEVEL unknown} feature level. */
-    public Handshake(
-        long clusterId, MemberId from, MemberId to, long bootEpoch, long bootMark, String address) {
-      this(clusterId, from, to, bootEpoch, bootMark, address, UNKNOWN_FEATURE_LEVEL);
+      this(clusterId, from, to, bootEpoch, bootMark, address, featureLevel, false, List.of(), Stage.UNKNOWN, List.of());
     }
 
     /** What this member, with that listener, says when it looks for {@code to}. */
@@ -453,16 +397,6 @@ public interface Transport extends AutoCloseable {
       foundings = List.copyOf(foundings);
     }
 
-    /** A refusal that states no foundings. */
-    public RefusedHandshake(
-        HandshakeRefusal reason,
-        long seenBootEpoch,
-        long seenBootMark,
-        boolean isReplaceable,
-        boolean isRecovered) {
-      this(reason, seenBootEpoch, seenBootMark, isReplaceable, isRecovered, List.of());
-    }
-
     /** The same refusal with these foundings. */
     public RefusedHandshake withFoundings(List<Long> numbers) {
       return new RefusedHandshake(
@@ -472,7 +406,7 @@ public interface Transport extends AutoCloseable {
     /** A refusal that reports no offline recovery. */
     public RefusedHandshake(
         HandshakeRefusal reason, long seenBootEpoch, long seenBootMark, boolean isReplaceable) {
-      this(reason, seenBootEpoch, seenBootMark, isReplaceable, false);
+      this(reason, seenBootEpoch, seenBootMark, isReplaceable, false, List.of());
     }
 
     /** A refusal that offers no replacement. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.contract;
 
+import dev.balsa.raft.node.RaftHost;
 import static dev.balsa.raft.contract.RecordingListener.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -375,7 +376,7 @@ public abstract class TransportContract {
     awaitConnected(1, 2);
     assertThat(two.handshakes)
         .containsOnly(
-            new Handshake(CLUSTER, new MemberId(1, 10), new MemberId(2, 0), 1, -1, address));
+            new Handshake(CLUSTER, new MemberId(1, 10), new MemberId(2, 0), 1, -1, address, RaftHost.supportedFeatureLevel()));
   }
 
   /** One that it does not send to as well: who it was when it connected may be out of date. */

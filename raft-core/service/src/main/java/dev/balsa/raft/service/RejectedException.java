@@ -28,8 +28,7 @@ public final class RejectedException extends RaftException {
 
   private final Reason reason;
 
-  // Null in an instance that an earlier release has serialized.
-  private final @Nullable String code;
+  private final String code;
   private final String detail;
 
   /** Whether {@code apply} may throw it. One from a call to a group says nothing about this one. */
@@ -151,7 +150,7 @@ public final class RejectedException extends RaftException {
 
   @Override
   public String code() {
-    return code == null ? "" : code;
+    return code;
   }
 
   /** Rejects a keyed attempt whose key may have expired during its call. */

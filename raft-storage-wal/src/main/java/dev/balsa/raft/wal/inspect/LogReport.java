@@ -41,18 +41,6 @@ public record LogReport(
     deleted = Collections.unmodifiableMap(new TreeMap<>(deleted));
   }
 
-  /** A report without deleted groups. */
-  public LogReport(
-      Path directory,
-      LogIdentity identity,
-      List<SegmentReport> segments,
-      List<GroupReport> groups,
-      List<SnapshotReport> snapshots,
-      List<DamagedRange> damage,
-      StartForecast start) {
-    this(directory, identity, segments, groups, snapshots, damage, start, Map.of());
-  }
-
   /** Whether the log would open, and nothing in it or in a finished snapshot is damaged. */
   public boolean isClean() {
     return start.opens()

@@ -131,11 +131,6 @@ public final class WriteProgress {
     removalsLeft = Integer.MAX_VALUE;
   }
 
-  /** Like {@link #beginReclaim(boolean)}, but keeps the spare files. */
-  public boolean beginReclaim() {
-    return beginReclaim(false);
-  }
-
   /**
    * Begins to remove segments, or else to copy entries out of the oldest, or else to delete a spare
    * file; false if none of that is needed.

@@ -379,13 +379,6 @@ public final class Spares {
     return config.fileSystem().freeBytes(config.directory());
   }
 
-  /** Deletes the files that are kept beyond the next segment and the reserve. */
-  public void releaseSurplus() {
-    for (Kept file = pollSurplus(); file != null; file = pollSurplus()) {
-      deleteQuietly(file.path);
-    }
-  }
-
   /** Plans to delete one file beyond the next segment and the reserve; false if none is kept. */
   public boolean planRelease(IoQueue io) {
     Kept file = pollSurplus();

@@ -130,13 +130,6 @@ public final class SnapshotFiles implements SnapshotStore {
     }
   }
 
-  /** Removes what {@link #findLeftovers} has found. A failure costs only disk space. */
-  public void removeLeftovers() {
-    while (!leftovers.isEmpty()) {
-      removeLeftover();
-    }
-  }
-
   /** Removes one file that {@link #findLeftovers} has found; false if none is left. */
   public boolean removeLeftover() {
     if (leftovers.isEmpty()) {

@@ -26,11 +26,6 @@ public final class LibraryCluster implements AutoCloseable {
   /** A remote client is one more process after the members, and takes all the load. */
   private final int firstLoaded;
 
-  /** Starts them, with the options of this JVM. */
-  public LibraryCluster(Path directory) throws IOException {
-    this(directory, new MemberSetup(Variant.of(Mode.LEADER), 1, 1, false));
-  }
-
   /** The same with another setup. */
   public LibraryCluster(Path directory, MemberSetup setup) throws IOException {
     this(directory, setup, System.getProperty("java.class.path"));

@@ -43,12 +43,6 @@ public final class HostHealth {
   private final Readiness readiness;
   private final Duration maxLoopStall;
 
-  /** {@code main} is the only group, or the catalog of {@code shards}. */
-  public HostHealth(
-      RaftHost host, RaftNode<?> main, @Nullable Shards<?, ?, ?> shards, Duration patience) {
-    this(host, main, shards, patience, Duration.ZERO);
-  }
-
   /** The host is broken once a loop has been blocked for {@code maxLoopStall}, unless that is 0. */
   HostHealth(
       RaftHost host,

@@ -41,17 +41,6 @@ public final class Lessor {
   private final AtomicBoolean isNoting = new AtomicBoolean();
 
   /**
-   * A lessor for a member.
-   *
-   * @param isLeader whether that leads, as far as it knows
-   * @param propose replicates a command; whatever the future says, it has ended
-   */
-  public Lessor(
-      LeaseClock clock, BooleanSupplier isLeader, Function<byte[], CompletableFuture<?>> propose) {
-    this(clock, id -> 0, isLeader, propose);
-  }
-
-  /**
    * A lessor that also limits how many keys one command deletes.
    *
    * @param keyCount the number of keys of the lease with an id; called by any thread

@@ -61,54 +61,6 @@ public record MemberConfig(
     long snapshotBytes,
     long catchupEntries,
     AuthConfig auth,
-    ServerOptions options) {
-  /**
-   * A configuration with the library's defaults for {@code snapshotBytes} and {@code
-   * catchupEntries}.
-   */
-  public MemberConfig(
-      InitialCluster cluster,
-      Path dataDirectory,
-      List<String> listenClientUrls,
-      List<String> advertiseClientUrls,
-      String listenPeerUrl,
-      List<String> listenMetricsUrls,
-      TlsConfig tls,
-      boolean isJoining,
-      boolean isClusterStated,
-      Duration heartbeat,
-      Duration election,
-      long snapshotCount,
-      int segmentBytes,
-      long quotaBytes,
-      Duration watchProgress,
-      AutoCompaction autoCompaction,
-      Duration corruptionCheck,
-      Duration tokenLife) {
-    this(
-        cluster,
-        dataDirectory,
-        listenClientUrls,
-        advertiseClientUrls,
-        listenPeerUrl,
-        listenMetricsUrls,
-        tls,
-        isJoining,
-        isClusterStated,
-        heartbeat,
-        election,
-        snapshotCount,
-        segmentBytes,
-        quotaBytes,
-        watchProgress,
-        autoCompaction,
-        corruptionCheck,
-        tokenLife,
-        NodeOptions.DEFAULTS.snapshotEveryBytes(),
-        NodeOptions.DEFAULTS.trailingEntries(),
-        AuthConfig.DEFAULTS,
-        ServerOptions.DEFAULTS);
-  }
 
   /** How many bytes of entries stay in the log below a snapshot. */
   long trailingBytes() {

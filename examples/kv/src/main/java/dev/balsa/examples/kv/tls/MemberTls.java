@@ -52,15 +52,6 @@ public final class MemberTls {
   }
 
   /**
-   * Reads the certificates, of which none is to be generated.
-   *
-   * @throws IOException naming the file that cannot be used
-   */
-  public static MemberTls open(TlsConfig config) throws IOException {
-    return open(config, Path.of(""), List.of());
-  }
-
-  /**
    * Reads or generates the certificates. Writes nothing; see {@link #saveGenerated}.
    *
    * @param hosts the names and addresses for a generated certificate

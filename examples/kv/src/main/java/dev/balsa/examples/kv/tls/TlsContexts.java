@@ -40,13 +40,6 @@ public final class TlsContexts {
     }
   }
 
-  /** For a port at which clients speak gRPC or HTTP/1.1. */
-  public static SslContext forPort(Certificates own, boolean areClientsToProveThemselves)
-      throws SSLException {
-    configureServers();
-    return forPort(own, areClientsToProveThemselves, TlsProtocols.DEFAULTS);
-  }
-
   static SslContext forPort(
       Certificates own, boolean areClientsToProveThemselves, TlsProtocols protocols)
       throws SSLException {

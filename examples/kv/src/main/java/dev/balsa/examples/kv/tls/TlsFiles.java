@@ -23,11 +23,6 @@ public record TlsFiles(
     this(certificate, key, authorities, revocations, CertificateOptions.NONE);
   }
 
-  /** Without revocation lists. */
-  public TlsFiles(Path certificate, Path key, Path authorities) {
-    this(certificate, key, authorities, null);
-  }
-
   /**
    * Reads them, now and when they change.
    *

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server;
 
+import dev.balsa.examples.kv.auth.Passwords;
 import com.google.protobuf.ByteString;
 import dev.balsa.examples.kv.lease.Lessor;
 import dev.balsa.examples.kv.machine.KvError;
@@ -131,10 +132,7 @@ public final class ServiceFixture implements AutoCloseable {
     leaderWatch = new LeaderWatch(() -> replica.status().leader() != 0, timer, ELECTION_MILLIS);
     timer.every(
         100,
-        new Lessor(
-                parts.leaseClock,
-                () -> replica.status().role() == RoleType.LEADER,
-                replica::propose)
+        new Lessor(parts.leaseClock, id -> 0, () -> replica.status().role() == RoleType.LEADER, replica::propose)
             ::tick);
     LeaseTerms terms = new LeaseTerms(Duration.ofMillis(ELECTION_MILLIS), new Random(1)::nextLong);
     MemberChanges changes = new MemberChanges(context, timer, timer::nanos, Duration.ofSeconds(3));
@@ -159,7 +157,7 @@ public final class ServiceFixture implements AutoCloseable {
                 new ClusterService(
                     context, changes, new LeaderCalls(null, Duration.ofSeconds(7)), tokens))
             .addService(new MaintenanceService(context))
-            .addService(new AuthService(context, tokens, Runnable::run))
+            .addService(new AuthService(context, tokens, Runnable::run, Passwords.COST))
             .build();
     try {
       server.start();

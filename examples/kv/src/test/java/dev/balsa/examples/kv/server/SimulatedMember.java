@@ -90,16 +90,7 @@ final class SimulatedMember implements StateMachine<Result> {
     this.service = service;
     this.chance = chance;
     context =
-        new ServiceContext(
-            1,
-            1,
-            machine,
-            replica,
-            new Requests(replica, timer, timer::nanos, Duration.ofSeconds(7)),
-            new Callers(machine::accounts, () -> 0, Duration.ZERO),
-            new Quota(machine, Long.MAX_VALUE),
-            parts.cleaner,
-            Runnable::run);
+        new ServiceContext(1, 1, machine, replica, new Requests(replica, timer, timer::nanos, Duration.ofSeconds(7)), new Callers(machine::accounts, () -> 0, Duration.ZERO), new Quota(machine, Long.MAX_VALUE), parts.cleaner, Runnable::run, Limits.DEFAULTS);
     SimulatedService.SETUP.forEach(change -> replica.propose(Command.of(change.build())).join());
     replica.isStalled = true;
     parts.onLeader(1);

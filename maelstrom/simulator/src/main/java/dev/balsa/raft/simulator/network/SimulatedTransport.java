@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.network;
 
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.HeartbeatResponse;
@@ -380,7 +381,7 @@ public final class SimulatedTransport implements Transport {
   public void acceptIdle(MemberId stranger) {
     world.trace().note("idle", id(), stranger.id(), stranger);
     listener.onHandshake(
-        new Handshake(self.clusterId(), stranger, self.member(), 1, 0, "stranger:7000"));
+        new Handshake(self.clusterId(), stranger, self.member(), 1, 0, "stranger:7000", RaftHost.supportedFeatureLevel()));
   }
 
   private void retryLater(long id, Peer peer) {

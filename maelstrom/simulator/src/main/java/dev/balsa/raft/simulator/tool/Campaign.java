@@ -87,20 +87,7 @@ final class Campaign {
     cpuNanos = number(state, "cpuNanos");
     firstSeeds.putAll(numbers(state, FIRST_SEED));
     report =
-        new SimulationReport(
-            number(state, "seeds"),
-            number(state, "vacuous"),
-            number(state, "events"),
-            number(state, "virtualNanos"),
-            number(state, "acknowledged"),
-            number(state, "reads"),
-            number(state, "refused"),
-            number(state, "unknown"),
-            number(state, "leaders"),
-            number(state, "crashes"),
-            numbers(state, FAULT),
-            numbers(state, MARK),
-            number(state, "uncheckedRejections"));
+        new SimulationReport(number(state, "seeds"), number(state, "vacuous"), number(state, "events"), number(state, "virtualNanos"), number(state, "acknowledged"), number(state, "reads"), number(state, "refused"), number(state, "unknown"), number(state, "leaders"), number(state, "crashes"), numbers(state, FAULT), numbers(state, MARK), number(state, "uncheckedRejections"), new TreeMap<>(), List.of(), new TreeMap<>());
   }
 
   /** Resolves an alias in the first word, so that a campaign resumes under either name. */

@@ -110,7 +110,7 @@ abstract class PlayedCore {
   }
 
   void tick(int ticks) {
-    trace(new TraceEvent.Ticked(0, ticks));
+    trace(new TraceEvent.Ticked(ticks));
   }
 
   /** The core does not believe what it has just heard. */

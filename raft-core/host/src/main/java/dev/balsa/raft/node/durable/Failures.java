@@ -43,11 +43,6 @@ public final class Failures {
     return find(failure, TransientStorageException.class) != null;
   }
 
-  /** Whether a failure is transient, or reports a full disk. Earlier releases had this public. */
-  public static boolean isWorthRetrying(@Nullable Throwable failure) {
-    return isTransient(failure) || StorageFaults.isDiskFull(failure);
-  }
-
   /** Logs what closing throws. */
   public static void closeQuietly(long group, Closeable resource) {
     try {

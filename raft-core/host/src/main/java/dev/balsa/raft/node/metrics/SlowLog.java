@@ -47,12 +47,6 @@ public final class SlowLog {
     return nanos >= thresholdNanos;
   }
 
-  /** For calls that have run no statements. */
-  public void maybeLog(
-      long group, Kind kind, int count, long nanos, Supplier<@Nullable String> what) {
-    maybeLog(group, kind, count, nanos, null, what);
-  }
-
   /**
    * Logs {@code count} commands or queries that were {@linkplain #isSlow slow} on average.
    *

@@ -74,15 +74,6 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   private final Logins logins;
   private final PasswordQueue passwords;
 
-  /**
-   * The service of a member.
-   *
-   * @param passwords hashes passwords; see {@link PasswordQueue#threads}
-   */
-  public AuthService(ServiceContext context, TokenIssue tokens, Executor passwords) {
-    this(context, tokens, passwords, Passwords.COST);
-  }
-
   /** The same, with another cost for the hashes of new passwords. */
   public AuthService(
       ServiceContext context, TokenIssue tokens, Executor passwords, int bcryptCost) {

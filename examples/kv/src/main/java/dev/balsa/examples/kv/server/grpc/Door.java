@@ -64,22 +64,6 @@ public final class Door implements ServerInterceptor {
   private final Requests requests;
   private final int maxMessageBytes;
 
-  /** For released programs. A learner serves as a follower does, so {@code isLearner} is unused. */
-  public Door(
-      LeaderWatch leaderWatch, BooleanSupplier isLearner, Callers callers, Requests requests) {
-    this(leaderWatch, callers, requests, MAX_MESSAGE_BYTES);
-  }
-
-  /** The same with another limit for the size of a message. */
-  public Door(
-      LeaderWatch leaderWatch,
-      BooleanSupplier isLearner,
-      Callers callers,
-      Requests requests,
-      int maxMessageBytes) {
-    this(leaderWatch, callers, requests, maxMessageBytes);
-  }
-
   /** Checks the calls of one member. */
   public Door(LeaderWatch leaderWatch, Callers callers, Requests requests, int maxMessageBytes) {
     this.maxMessageBytes = maxMessageBytes;

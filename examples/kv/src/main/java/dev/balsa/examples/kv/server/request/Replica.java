@@ -65,9 +65,4 @@ public interface Replica {
   default boolean needsRestart() {
     return false;
   }
-
-  /** This node, whose store may be served at once. */
-  static Replica of(RaftNode<Result> node) {
-    return new GuardedReplica(node, false, Replay.NONE, Duration.ZERO);
-  }
 }

@@ -48,30 +48,6 @@ public record ServiceContext(
     Quota quota,
     Cleaner cleaner,
     Executor background,
-    Limits limits) {
-  /** A context with the default limits. */
-  public ServiceContext(
-      long clusterId,
-      long memberId,
-      KvMachine machine,
-      Replica replica,
-      Requests requests,
-      Callers callers,
-      Quota quota,
-      Cleaner cleaner,
-      Executor background) {
-    this(
-        clusterId,
-        memberId,
-        machine,
-        replica,
-        requests,
-        callers,
-        quota,
-        cleaner,
-        background,
-        Limits.DEFAULTS);
-  }
 
   /** The header of a reply at this revision of the store; 0 to leave it out. */
   public ResponseHeader header(long revision) {

@@ -327,16 +327,7 @@ class ClaimHistoriesTest {
       this.member = member;
       ManualTimer timer = new ManualTimer();
       ServiceContext context =
-          new ServiceContext(
-              1,
-              1,
-              member.machine,
-              this,
-              new Requests(this, timer, timer::nanos, Duration.ofSeconds(7)),
-              new Callers(member.machine::accounts, timer::nanos, Duration.ZERO),
-              new Quota(member.machine, Long.MAX_VALUE),
-              new Cleaner(member.machine, timer),
-              Runnable::run);
+          new ServiceContext(1, 1, member.machine, this, new Requests(this, timer, timer::nanos, Duration.ofSeconds(7)), new Callers(member.machine::accounts, timer::nanos, Duration.ZERO), new Quota(member.machine, Long.MAX_VALUE), new Cleaner(member.machine, timer), Runnable::run, Limits.DEFAULTS);
       this.claim =
           new Claim(
               context,
