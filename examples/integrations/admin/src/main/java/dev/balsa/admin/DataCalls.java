@@ -93,11 +93,7 @@ final class DataCalls {
     try {
       return call(listing, timeout.dividedBy(hosts.size()));
     } catch (StatusRuntimeException e) {
-      AdminException failure = AdminException.of(e);
-      throw unusable(
-          failure.reason.equals("INVALID")
-              ? "the host runs an older release, which takes no JSON; upgrade it"
-              : String.valueOf(failure.getMessage()));
+      throw unusable(String.valueOf(AdminException.of(e).getMessage()));
     }
   }
 

@@ -40,7 +40,7 @@ final class Listings {
       long id = host.getId();
       Optional<HostReport> report =
           Optional.ofNullable(survey.answered.get(id)).map(Survey.Host::report);
-      var diagnosis = Optional.ofNullable(survey.answered.get(id)).flatMap(Problems::reportOf);
+      var diagnosis = Optional.ofNullable(survey.answered.get(id)).map(Problems::decode);
       table.add(
           id,
           host.getPeerAddress(),

@@ -52,16 +52,12 @@ final class Problems {
     List<Survey.Host> hosts = new ArrayList<>(survey.answered.values());
     for (Survey.Host other : survey.foreign) {
       // With one id on both sides these are two services, and neither may be called an accident.
-      if (survey.answered.containsKey(other.report().getId()) || isOlder(other)) {
+      if (survey.answered.containsKey(other.report().getId())) {
         return new Result(List.of(twoServices(survey)), 0, Optional.empty(), List.of());
       }
       hosts.add(other);
     }
-    OlderHosts older =
-        new OlderHosts(
-            survey, hosts.stream().anyMatch(Problems::isOlder) ? placement(calls) : null);
-    List<HostReport> reports =
-        hosts.stream().map(host -> isOlder(host) ? older.reportOf(host) : decode(host)).toList();
+    List<HostReport> reports = hosts.stream().map(Problems::decode).toList();
     List<Problem> found =
         Diagnosis.of(reports, survey.silent().stream().map(MemberReport::getId).toList())
             .problems();
@@ -77,7 +73,6 @@ final class Problems {
     return new Zones(
         Diagnosis.zones(
             survey.answered.values().stream()
-                .filter(host -> !isOlder(host))
                 .map(Problems::decode)
                 .toList()));
   }
@@ -113,28 +108,13 @@ final class Problems {
     return outages;
   }
 
-  static boolean isOlder(Survey.Host host) {
-    return host.report().getDiagnosis().isEmpty();
-  }
-
-  /** Empty for a host whose release makes no such report. */
-  static Optional<HostReport> reportOf(Survey.Host host) {
-    return isOlder(host) ? Optional.empty() : Optional.of(decode(host));
-  }
-
-  private static HostReport decode(Survey.Host host) {
+  static HostReport decode(Survey.Host host) {
     try {
       return HostReport.decode(host.report().getDiagnosis().toByteArray());
     } catch (IOException e) {
       throw new AdminException(
           host.address() + ": " + e.getMessage() + "; use the balsa-admin of that host's release");
     }
-  }
-
-  private static @Nullable Placement placement(Calls calls) throws InterruptedException {
-    Survey survey = calls.survey();
-    long catalog = survey.newest().getMainGroup();
-    return survey.newest().getSharded() && survey.hasLeader(catalog) ? calls.placement() : null;
   }
 
   /** A rollout must not stop the next host while the replicas of the last one are starting. */

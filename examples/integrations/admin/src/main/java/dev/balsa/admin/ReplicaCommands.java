@@ -57,7 +57,7 @@ final class ReplicaCommands {
       if (!isStrict) {
         return 0;
       }
-      // Released servers report this difference in no other way.
+      // Servers report this difference in no other way.
       return replica.getDetail().startsWith("state() differs") ? 4 : 1;
     }
 

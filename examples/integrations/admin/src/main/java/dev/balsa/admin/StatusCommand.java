@@ -41,16 +41,6 @@ final class StatusCommand extends ReplicaCommands.Subcommand {
                   Step.Action.CONNECT_HOSTS)));
       return 1;
     }
-    List<Long> older =
-        survey.answered.values().stream()
-            .filter(Problems::isOlder)
-            .map(host -> host.report().getId())
-            .toList();
-    if (!older.isEmpty()) {
-      tool.terminal.warn(
-          "hosts %s run an older release, and do not report their connections or the ends of their logs; run 'wal compare' before you force one"
-              .formatted(older));
-    }
     Problems.Result result = Problems.of(calls);
     List<Problem> problems = result.problems();
     int status = problems.stream().mapToInt(StatusCommand::exitStatus).max().orElse(0);

@@ -178,28 +178,6 @@ class StatusTest {
         .doesNotContain("balsa-admin");
   }
 
-  @Test
-  void judgesAHostOfAnOlderReleaseByWhatItReports() throws Exception {
-    GroupReport.Builder group =
-        GroupReport.newBuilder().setId(1).setState("RUNNING").setLeader(1).setTerm(2).setCommit(9);
-    group.addMembers(MemberReport.newBuilder().setId(1).setVoter(true));
-
-    assertThat(statusOfOlderHost(group).exits(0).err()).contains("hosts [1] run an older release");
-    assertThat(statusOfOlderHost(group.clone().addProblems("disk full")).exits(7).column("name"))
-        .containsExactly("no-quorum", "disk-full");
-    assertThat(
-            statusOfOlderHost(group.clone().addProblems("snapshots fail")).exits(6).column("name"))
-        .containsExactly("disk-failing");
-    assertThat(statusOfOlderHost(group.clone().setHaltedIndex(9)).exits(7).column("name"))
-        .containsExactly("group-halted");
-    assertThat(statusOfOlderHost(group.clone().setLeader(0)).exits(5).column("name"))
-        .containsExactly("no-leader");
-
-    group.addMembersBuilder().setId(2).setVoter(true).setClientAddress(FreePorts.address());
-    assertThat(statusOfOlderHost(group).column("name")).containsExactly("host-unreachable");
-    assertThat(statusOfOlderHost(group.setLeader(0)).column("name")).containsExactly("no-quorum");
-  }
-
   private Invocation statusOfOlderHost(GroupReport.Builder group) throws IOException {
     HostReport report =
         HostReport.newBuilder()

@@ -124,7 +124,7 @@ final class BuildRules {
     return differs(replica, usualRelease(group));
   }
 
-  /** An older Balsa reports no release, and a replica that lags may be at an earlier version. */
+  /** A replica that lags may be at an earlier version. */
   private static boolean differs(ReplicaReport replica, String usual) {
     String own = releaseOf(replica);
     return !own.isEmpty() && !own.equals(usual) && versionOf(own) == versionOf(usual);

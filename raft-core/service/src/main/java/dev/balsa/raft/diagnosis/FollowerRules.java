@@ -122,7 +122,7 @@ record FollowerRules(GroupView group) {
     List<Long> host = List.of(replica.host());
     String name = Step.named("host", host);
     if (group.latest.unheard().contains(replica.host())) {
-      // A follower of an older release does not report a blocked loop.
+      // Its loop may have been blocked for too short a time to be reported.
       group.add(
           HOST_UNREACHABLE,
           host,

@@ -96,10 +96,6 @@ final class GroupView {
         : report.details.getOrDefault(id, ReplicaDetails.NONE);
   }
 
-  boolean isOlderRelease(ReplicaReport running) {
-    return details(running).equals(ReplicaDetails.NONE);
-  }
-
   Step step(Action action, List<Long> hosts) {
     return new Step(action, List.of(id), hosts, 0, "");
   }
@@ -228,13 +224,13 @@ final class GroupView {
       return step(Action.RECOVER_OWN_GROUP, host);
     } else if (source.has(STALE_DIRECTORY)
         && source.isOff()
-        && !isOlderRelease(source)
+        && !details(source).equals(ReplicaDetails.NONE)
         && GROUP_RECOVERY.isOn(source.level())) {
       return step(Action.RECOVER_ALONE, host); // It runs until the others contradict it.
     }
-    // The command needs a source that runs on its own log, in a release that accepts it.
+    // The command needs a source that runs on its own log.
     boolean hasOwnLog = source.isIntact() || source.findings().containsKey(ReplicaReport.WITHDRAWN);
-    return source.isOff() || !hasOwnLog || isOlderRelease(source)
+    return source.isOff() || !hasOwnLog
         ? step(Action.FORCE, host)
         : new Step(Action.RECOVER_FROM, List.of(), host, 0, "");
   }
@@ -271,7 +267,7 @@ final class GroupView {
   boolean hasOtherDirectory(ReplicaReport replica) {
     long own = replica.incarnation();
     long bound = latest.members().getOrDefault(replica.host(), 0L);
-    return own != 0 && own != PartialReport.UNKNOWN_INCARNATION && bound != 0 && bound != own;
+    return own != 0 && bound != 0 && bound != own;
   }
 
   /** The members that have answered, but lack a connection that the group needs. */

@@ -58,37 +58,27 @@ public final class HostReport {
 
   final CatalogReport catalog;
 
-  /** By group; empty from older releases. */
+  /** By group. */
   final Map<Long, ReplicaDetails> details = new TreeMap<>();
 
-  /** By group; empty from older releases. */
+  /** By group. */
   final Map<Long, CheckReport> checks = new TreeMap<>();
 
-  /** The unexpected replicas that the catalog lists; empty from older releases. */
+  /** The unexpected replicas that the catalog lists. */
   final List<OldCopy> copies;
 
-  /** Empty from older releases. */
   final List<ZoneReport> zones;
 
-  /** The copies of shards that have never served, by group; empty from older releases. */
+  /** The copies of shards that have never served, by group. */
   final Map<Long, CopyReport> unfinished = new TreeMap<>();
 
-  /** One element; none from older releases. */
+  /** One element. */
   final List<ReleaseReport> releases;
 
-  /** The SQL engines of its groups, such as "SQLite 3.53.4"; empty from older releases. */
+  /** The SQL engines of its groups, such as "SQLite 3.53.4". */
   final Set<String> engines = new TreeSet<>();
 
-  /** A report as older releases make it. */
-  HostReport(
-      long host,
-      Collection<ReplicaReport> replicas,
-      List<ShardReport> shards,
-      List<Long> connected,
-      CatalogReport catalog) {
-    this(host, replicas, shards, connected, catalog, List.of(), List.of(), List.of());
-  }
-
+  /** For tests of the rules: without zones, unfinished copies and releases. */
   HostReport(
       long host,
       Collection<ReplicaReport> replicas,
@@ -271,16 +261,14 @@ public final class HostReport {
   }
 
   /**
-   * The host's release of Balsa, such as {@code 0.1.0-SNAPSHOT preview 13 commit 0123456789ab}. It
-   * is empty before preview 13.
+   * The host's release of Balsa, such as {@code 0.1.0-SNAPSHOT preview 13 commit 0123456789ab}.
    */
   public Optional<String> release() {
     return releases.stream().map(ReleaseReport::balsa).findFirst();
   }
 
   /**
-   * The highest application version that the host's code supports. It is empty before preview 13,
-   * and if the host runs no group.
+   * The highest application version that the host's code supports. It is empty if the host runs no group.
    */
   public Optional<Integer> supportedVersion() {
     return releases.stream().map(ReleaseReport::supportedVersion).filter(v -> v > 0).findFirst();
@@ -343,20 +331,16 @@ public final class HostReport {
               read(in, SHARD),
               read(in, Codec.LONG),
               read(in, CATALOG).get(0),
-              in.available() > 0 ? read(in, DETAILS) : List.of(),
-              in.available() > 0 ? read(in, COPY) : List.of(),
-              in.available() > 0 ? read(in, CHECK) : List.of(),
-              in.available() > 0 ? read(in, ZONE) : List.of(),
-              in.available() > 0 ? read(in, UNFINISHED) : List.of(),
-              in.available() > 0 ? read(in, RELEASE) : List.of(),
+              read(in, DETAILS),
+              read(in, COPY),
+              read(in, CHECK),
+              read(in, ZONE),
+              read(in, UNFINISHED),
+              read(in, RELEASE),
               List.of());
       Map<Long, Map<String, String>> builds = new TreeMap<>();
-      if (in.available() > 0) {
-        read(in, BUILD).forEach(each -> builds.put(each.group(), each.findings()));
-      }
-      if (in.available() > 0) {
-        report.engines.addAll(read(in, Codec.STRING));
-      }
+      read(in, BUILD).forEach(each -> builds.put(each.group(), each.findings()));
+      report.engines.addAll(read(in, Codec.STRING));
       report.replicas.replaceAll(
           each -> BuildReport.replaceIn(each, builds.getOrDefault(each.group(), Map.of())));
       return report;

@@ -90,13 +90,7 @@ record OutageRules(ServiceRules service, GroupView group) {
       return service.isDown(host);
     }
     ReplicaDetails details = group.details(replica);
-    // An older release does not report how long it has had no leader.
-    boolean isLeaderless =
-        group.isOlderRelease(replica)
-            ? replica.has(NO_LEADER)
-                && group.spareVoters(peer -> peer == host || group.reaches(host, peer)) < 0
-            : details.isElectionOverdue();
-    return isLeaderless
+    return details.isElectionOverdue()
         || details.isFenced()
         || replica.has(REPLICA_FAILED)
         || replica.has(DISK_FULL)

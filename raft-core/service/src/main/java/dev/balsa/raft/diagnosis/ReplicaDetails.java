@@ -36,7 +36,7 @@ record ReplicaDetails(
     EntryId branch,
     List<Long> absentVoters,
     boolean hasMetSuccessor) {
-  /** For a replica that does not run, or whose host has an older release. */
+  /** For a replica that does not run. */
   static final ReplicaDetails NONE =
       new ReplicaDetails(0, false, false, false, false, List.of(), EntryId.ZERO, List.of(), false);
 

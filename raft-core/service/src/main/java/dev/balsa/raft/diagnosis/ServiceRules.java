@@ -49,7 +49,7 @@ final class ServiceRules {
     return groups.computeIfAbsent(group, id -> new ArrayList<>());
   }
 
-  /** The shard's unexpected replicas; empty if the catalog's host has an older release. */
+  /** The shard's unexpected replicas. */
   List<OldCopy> copiesOf(long group) {
     return copies.computeIfAbsent(group, id -> new ArrayList<>());
   }

@@ -166,22 +166,4 @@ class CorruptEntryDrillsTest {
     assertThatThrownBy(() -> await(site.cluster.member(1).host.recover(plan)))
         .hasMessageContaining("make a new plan");
   }
-
-  @Test
-  void hostsOfAnOlderReleaseAreUpgradedFirst() {
-    site.write(3);
-    site.kill(1, 2, 3);
-    site.corrupt(fourth, 1, 2, 3);
-    site.start(1, 2, 3);
-    site.problems();
-    List<HostReport> reports = site.reports();
-    reports.stream()
-        .filter(report -> report.host() != 3)
-        .flatMap(report -> report.replicas.stream())
-        .forEach(replica -> replica.findings().remove(ReplicaReport.NEEDS_ENTRY));
-
-    List<Step> steps = Diagnosis.of(reports, List.of()).problems().get(0).alternatives();
-    assertThat(steps).map(Step::action).containsExactly(Action.UPGRADE_HOSTS, Action.RECOVER);
-    assertThat(steps.get(0).hosts()).containsExactly(1L, 2L);
-  }
 }

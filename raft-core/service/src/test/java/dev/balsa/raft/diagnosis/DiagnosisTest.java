@@ -57,8 +57,7 @@ class DiagnosisTest {
         Arrays.stream(replicas)
             .map(
                 each ->
-                    new HostReport(
-                        each.host(), List.of(each), List.of(), connected, CatalogReport.NONE))
+                    new HostReport(each.host(), List.of(each), List.of(), connected, CatalogReport.NONE, List.of(), List.of(), List.of()))
             .toList(),
         List.of());
   }
@@ -81,18 +80,6 @@ class DiagnosisTest {
   }
 
   @Test
-  void oneGroupOfAnOlderReleaseIsForcedOnlyAsTheAlternative() {
-    Problem problem = only(ofOneGroup(List.of(1L), replica(1, 1, THREE, false, "no-leader")));
-    assertThat(problem)
-        .hasToString(
-            "no-quorum: group 1: no quorum without hosts 2 and 3; next: start hosts 2 and 3");
-    assertThat(problem.alternatives())
-        .singleElement()
-        .asString()
-        .contains("'wal force-membership DIR' on host 1", "are lost");
-  }
-
-  @Test
   void noSourceIsNamedWhileARunningSurvivorHasNotReported() {
     ReplicaReport one = replica(1, 1, FIVE, false, "no-leader");
     for (Diagnosis diagnosis :
@@ -104,17 +91,6 @@ class DiagnosisTest {
           .returns(Step.Action.ASK_HOSTS, Step::action)
           .returns(List.of(2L), Step::hosts);
     }
-  }
-
-  @Test
-  void hostsOfAnOlderReleaseThatReachNoPeerAreAnOutage() {
-    ReplicaReport[] all =
-        THREE.stream()
-            .map(id -> replica(1, id, THREE, false, "no-leader"))
-            .toArray(ReplicaReport[]::new);
-    assertThat(ofOneGroup(List.of(), all).problems())
-        .map(Problem::name)
-        .containsExactly("no-quorum", "host-unreachable");
   }
 
   @Test
@@ -327,7 +303,7 @@ class DiagnosisTest {
           .forEach(
               row ->
                   replicas.add(replica(row.group(), host, row.replicas(), row.group() % 2 != 0)));
-      byte[] bytes = new HostReport(host, replicas, rows, THREE, CatalogReport.NONE).encode();
+      byte[] bytes = new HostReport(host, replicas, rows, THREE, CatalogReport.NONE, List.of(), List.of(), List.of()).encode();
       assertThat(bytes.length).isLessThan(HostReport.MAX_BYTES / 50);
       reports.add(HostReport.decode(bytes));
     }
@@ -347,7 +323,7 @@ class DiagnosisTest {
     Problem problem =
         only(
             Diagnosis.ofHost(
-                new HostReport(1, List.of(alone), List.of(), List.of(1L), CatalogReport.NONE)));
+                new HostReport(1, List.of(alone), List.of(), List.of(1L), CatalogReport.NONE, List.of(), List.of(), List.of())));
     assertThat(problem)
         .hasToString("no-leader: group 1: no leader is known on host 1; next: balsa-admin status");
   }

@@ -434,16 +434,6 @@ class FollowerEvidenceTest {
     assertHealthy(0);
   }
 
-  @Test
-  void leaderOfAnOlderReleaseNeedsNoEvidence() {
-    start(3);
-    cluster.tick(40 * TIMEOUT);
-    List<HostReport> reports =
-        reports().stream().map(each -> each.host() == leader.id ? asOlder(each) : each).toList();
-    assertThat(Diagnosis.of(reports, List.of()).problems()).isEmpty();
-    assertThat(Diagnosis.toleratedFailures(reports)).isOne();
-  }
-
   private static HostReport asOlder(HostReport report) {
     ReplicaReport replica = report.replicas.get(0);
     PartialReport older = new PartialReport(report.host());

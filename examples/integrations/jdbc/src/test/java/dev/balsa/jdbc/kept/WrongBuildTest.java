@@ -256,23 +256,6 @@ class WrongBuildTest extends Shops {
         .containsExactly(Action.PROMOTE);
   }
 
-  /** Their status would never advise to promote the learner. */
-  @Test
-  void olderReleasesReadNoFindingAboutTheBuild() throws IOException {
-    begin();
-    deploy(second);
-    cluster.join(machine(second));
-    assertThat(cluster.notices()).singleElement().asString().contains("raise-version 2");
-    byte[] report = HostReport.of(cluster.node(4)).encode();
-    try (var in = new DataInputStream(new InflaterInputStream(new ByteArrayInputStream(report)))) {
-      assertThat(in.readLong()).isEqualTo(4);
-      assertThat(in.readInt()).as("replicas").isOne();
-      assertThat(new String(Codec.BYTES.read(in), ISO_8859_1))
-          .doesNotContain("release", "raise-pending");
-      assertThat(new String(in.readAllBytes(), ISO_8859_1)).contains(hash(first), "raise-pending");
-    }
-  }
-
   @Test
   void anAcceptedBuildIsNotBlamedForAnotherFailure() throws IOException {
     begin();
