@@ -58,9 +58,6 @@ final class ClientWatches {
 
   private final List<Runnable> postponed = new ArrayList<>();
 
-  /** Whether any server has answered a watch. */
-  private boolean isSupported;
-
   private boolean isClosed;
 
   ClientWatches(Hosts hosts, int maxCalls) {
@@ -123,10 +120,9 @@ final class ClientWatches {
       return;
     }
     if (response.hasFailure()) {
-      onFailure(call, progress, connection, explained(response.getFailure(), connection));
+      onFailure(call, progress, connection, response.getFailure());
       return;
     }
-    isSupported = true;
     progress.lastFailure = null;
     progress.route.onSuccess(response.getLeader());
     if (!response.getUnchanged()) {
@@ -157,24 +153,6 @@ final class ClientWatches {
             () -> attempt(call, /* mayPark= */ false),
             ExponentialBackoff.delay(5, MAX_PAUSE_MILLIS, doublings),
             TimeUnit.MILLISECONDS);
-  }
-
-  /** A server of an earlier release sees no operation, and authorizes that as a command. */
-  private Failure explained(Failure failure, Connection connection) {
-    boolean isOlder =
-        switch (failure.getReason()) {
-          case "INVALID" -> failure.getDetail().startsWith("set one of command, query,");
-          case "PERMISSION_DENIED" -> failure.getDetail().contains("does not allow COMMAND to");
-          default -> false;
-        };
-    if (!isOlder) {
-      return failure;
-    }
-    String why = " runs an older release of Balsa, which has no watches; upgrade the servers";
-    // During a rolling upgrade or a rollback, a running watch goes on at the hosts that can.
-    return Failures.refused("UNSUPPORTED", connection.address + why).toBuilder()
-        .setRetryable(isSupported)
-        .build();
   }
 
   /** Ends a call whose answer is no longer wanted, and frees its place at the server. */

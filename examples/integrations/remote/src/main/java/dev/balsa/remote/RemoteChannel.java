@@ -26,10 +26,6 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class RemoteChannel<C, R> implements OrderedSession.Channel<C, Indexed<R>>, ContextCarrier {
-  /** What a server without ordered sessions says, to which the operation looks unset. */
-  private static final String OLDER_SERVER =
-      "set one of command, query, open_session and close_session";
-
   /** For a server of an earlier release, which does not report it. */
   private static final Duration ASSUMED_TIME_TO_LIVE = Duration.ofMinutes(1);
 
@@ -68,18 +64,10 @@ final class RemoteChannel<C, R> implements OrderedSession.Channel<C, Indexed<R>>
                   if (failure == null) {
                     result.complete(OrderedSession.over(channel, channel.session, timeout));
                   } else {
-                    result.completeExceptionally(explain(failure));
+                    result.completeExceptionally(failure);
                   }
                 });
     return client.carryContext(result);
-  }
-
-  private static Throwable explain(Throwable failure) {
-    return failure instanceof RemoteRefusedException refused && refused.detail.equals(OLDER_SERVER)
-        ? new RemoteRefusedException(
-            "UNSUPPORTED",
-            "the server runs an older release of Balsa, without ordered sessions; upgrade all hosts, then raise the feature level to 5")
-        : failure;
   }
 
   @Override

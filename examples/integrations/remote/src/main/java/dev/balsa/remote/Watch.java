@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A call has no time limit while a server serves it, and continues through elections, restarts
  * and moves of the shard. It fails with a retryable {@link RemoteRefusedException} if no server has
  * served it for the client's {@linkplain RemoteClient.Builder#timeout timeout}, and at once for a
- * lasting cause, such as {@code QUERY_FAILED}, {@code HALTED}, {@code LOST} while the shard is
- * being restored, or {@code UNSUPPORTED} from a server of an older release. The watch stays usable
+ * lasting cause, such as {@code QUERY_FAILED}, {@code HALTED}, or {@code LOST} while the shard is
+ * being restored. The watch stays usable
  * after either.
  *
  * <p>A watch has one call at a time, and holds nothing at a server between calls. Cancelling a

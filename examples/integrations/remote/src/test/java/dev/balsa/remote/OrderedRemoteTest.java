@@ -246,22 +246,6 @@ class OrderedRemoteTest extends RemoteFixture {
     return true;
   }
 
-  @Test
-  void anOlderServerIsNamedAsTheCause() throws Exception {
-    Server server =
-        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
-            .addService(new OlderServer())
-            .build()
-            .start();
-    closing(server::shutdownNow);
-
-    assertRefused(
-        client("127.0.0.1:" + server.getPort()).openOrderedSession(),
-        "UNSUPPORTED",
-        "older release",
-        "upgrade");
-  }
-
   /** Answers as release 9230b7e9 does to an operation that it does not know. */
   private static final class OlderServer extends DataGrpc.DataImplBase {
     @Override

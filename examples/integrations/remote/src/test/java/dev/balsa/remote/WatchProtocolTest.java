@@ -74,19 +74,6 @@ class WatchProtocolTest extends RemoteFixture {
     assertThatThrownBy(atClose::get).hasMessageContaining("STOPPED: the server is closing");
   }
 
-  @Test
-  void anOlderServersRefusalNamesTheRemedy() throws Exception {
-    Server older =
-        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
-            .addService(new OlderServer())
-            .build()
-            .start();
-    closing(older::shutdownNow);
-    var client = client("127.0.0.1:" + older.getPort());
-    assertRefused(client.watch(1, "total").next(), "UNSUPPORTED", "upgrade the servers");
-    assertRefused(client.watch(2, "total").next(), "UNSUPPORTED", "upgrade the servers");
-  }
-
   /** Answers as a server without watches does. Its authorizer allows no commands in shard 2. */
   private static final class OlderServer extends DataGrpc.DataImplBase {
     @Override

@@ -129,11 +129,6 @@ final class KeepAlive {
       LOG.warn("session {} has ended despite keepAlive(): {}", target.id(), failure.getMessage());
       return;
     }
-    // A host of an earlier release cannot distinguish an ordered session's renewal from a command.
-    if (failure.code().equals(RefusedException.APPLY_BACKLOG)) {
-      runAt(clock.nanoTime() + OVERLOAD_PAUSE.toNanos(), 0, this::renew);
-      return;
-    }
     if (!failure.reasonName().equals("STOPPED")) {
       LOG.warn("session {} was not renewed ({}); retrying", target.id(), failure.reasonName());
     }
