@@ -81,12 +81,6 @@ final class Incoming {
     transfers.values().removeIf(each -> each == channel);
   }
 
-  /** Whether this peer is connected and runs a release without feature levels, and so calls. */
-  synchronized boolean lacksCalls(long peer) {
-    IncomingMessages connection = byPeer.get(peer);
-    return connection != null && connection.featureLevel() == 0;
-  }
-
   /** Whether another process of this peer is connected, and keeps its connection. */
   synchronized boolean isTaken(Handshake handshake) {
     IncomingMessages connection = byPeer.get(handshake.from().id());

@@ -48,10 +48,6 @@ final class IncomingMessages extends ChannelInboundHandlerAdapter {
     return peer;
   }
 
-  int featureLevel() {
-    return peer.featureLevel();
-  }
-
   /** Delivers nothing more, and closes. */
   Future<?> retire() {
     retired = true;

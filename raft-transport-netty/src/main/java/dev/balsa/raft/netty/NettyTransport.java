@@ -643,11 +643,6 @@ public final class NettyTransport implements Transport {
       throw new IllegalArgumentException(
           "a request of " + request.length + " bytes exceeds the limit of " + PeerCall.MAX_BYTES);
     }
-    Incoming accepted = incoming;
-    if (accepted != null && accepted.lacksCalls(peer)) {
-      outcome.onUnsupported();
-      return;
-    }
     PeerLink link = links.get(peer);
     synchronized (this) {
       if (!closed && link != null) {

@@ -35,9 +35,6 @@ public final class PeerCall {
     /** The peer's handler has replied. */
     void onReply(byte[] reply);
 
-    /** The peer runs a release without calls. Nothing was sent. */
-    void onUnsupported();
-
     /** The request was not sent, so it is safe to repeat. */
     void onNotSent(IOException cause);
 

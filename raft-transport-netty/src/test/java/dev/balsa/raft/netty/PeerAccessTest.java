@@ -53,11 +53,6 @@ class PeerAccessTest {
         }
 
         @Override
-        public void onUnsupported() {
-          outcomes.add("unsupported");
-        }
-
-        @Override
         public void onNotSent(IOException cause) {
           outcomes.add("not sent: " + cause.getMessage());
         }
@@ -218,17 +213,5 @@ class PeerAccessTest {
     one.serveCalls((from, request, reply) -> {});
     two.call(1, new byte[1], Duration.ofMillis(300), outcome);
     assertThat(await(outcomes)).contains("no reply from member 1 within PT0.3S");
-  }
-
-  @Test
-  void peerOfFeatureLevelZeroIsNotCalled() throws Exception {
-    connect("two.example:1");
-    levelOfOne = 0;
-    one.addPeer(2, "127.0.0.1:" + two.boundAddress().getPort());
-    one.send(1, new TimeoutNow(new Route(ONE, TWO), 1));
-    one.flush();
-    await(atTwo.messages);
-    two.call(1, new byte[1], LONG, outcome);
-    assertThat(outcomes).containsExactly("unsupported");
   }
 }

@@ -6,7 +6,6 @@ import dev.balsa.examples.kv.server.connection.ClientConnection;
 import dev.balsa.examples.kv.server.connection.ProtocolSwitch;
 import dev.balsa.examples.kv.server.connection.ProtocolSwitch.Protocol;
 import dev.balsa.examples.kv.server.grpc.Door;
-import dev.balsa.examples.kv.server.membership.LeaderCalls;
 import dev.balsa.examples.kv.settings.Limits;
 import dev.balsa.examples.kv.settings.ServerOptions;
 import io.grpc.BindableService;
@@ -113,7 +112,7 @@ final class ClientPort implements AutoCloseable {
   /** The service as clients reach it, over gRPC or the JSON gateway. */
   static ServerServiceDefinition guard(BindableService service, Door door) {
     return AdmissionHandler.guard(
-        ServerInterceptors.intercept(service, door, LeaderCalls.marker()));
+        ServerInterceptors.intercept(service, door));
   }
 
   /** The port of the first address, which is of interest if any free one was asked for. */

@@ -19,7 +19,6 @@ import dev.balsa.examples.kv.server.lock.LockService;
 import dev.balsa.examples.kv.server.membership.ChangeForwarder;
 import dev.balsa.examples.kv.server.membership.ClusterService;
 import dev.balsa.examples.kv.server.membership.FeaturesService;
-import dev.balsa.examples.kv.server.membership.LeaderCalls;
 import dev.balsa.examples.kv.server.membership.MemberChanges;
 import dev.balsa.examples.kv.server.request.LeaderWatch;
 import dev.balsa.examples.kv.server.request.LeaseTerms;
@@ -75,7 +74,7 @@ final class ClientServices {
             new LockService(context, parts.watches.hub(), terms),
             new ElectionService(context, parts.watches.hub(), terms, leaderWatch),
             new ClusterService(
-                    context, changes, new LeaderCalls(tls, config.requestTimeout()), tokens)
+                    context, changes)
                 .forwardingWith(new ChangeForwarder(transport, config.requestTimeout())),
             new MaintenanceService(context),
             new FeaturesService(context, node::raiseFeatureLevel),

@@ -517,16 +517,6 @@ class RightsTest {
         () -> member.lease.leaseLeases(LeaseLeasesRequest.getDefaultInstance()));
   }
 
-  @Test
-  void whatIsPassedOnHasNotTheRightsOfTheMembersCertificate() {
-    enable();
-    member.commonName = "root";
-    assertFails(
-        KvError.USER_EMPTY,
-        () -> showing("balsa-passed-on", "1", member.cluster).memberAdd(newcomer()));
-    assertThat(member.cluster.memberAdd(newcomer()).getMembersCount()).isEqualTo(2);
-  }
-
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aTokenIsGoodAtAMemberThatIsBehind(boolean lacksOnlyTheKey) throws Exception {

@@ -26,7 +26,6 @@ import dev.balsa.examples.kv.server.grpc.WatchService;
 import dev.balsa.examples.kv.server.lock.ElectionService;
 import dev.balsa.examples.kv.server.lock.LockService;
 import dev.balsa.examples.kv.server.membership.ClusterService;
-import dev.balsa.examples.kv.server.membership.LeaderCalls;
 import dev.balsa.examples.kv.server.membership.MemberChanges;
 import dev.balsa.examples.kv.server.request.Callers;
 import dev.balsa.examples.kv.server.request.Cleaner;
@@ -155,7 +154,7 @@ public final class ServiceFixture implements AutoCloseable {
             .addService(new ElectionService(context, parts.watches.hub(), terms, leaderWatch))
             .addService(
                 new ClusterService(
-                    context, changes, new LeaderCalls(null, Duration.ofSeconds(7)), tokens))
+                    context, changes))
             .addService(new MaintenanceService(context))
             .addService(new AuthService(context, tokens, Runnable::run, Passwords.COST))
             .build();

@@ -57,15 +57,13 @@ public final class ChangeForwarder {
    * Sends a change to the leader, once.
    *
    * @param retry runs instead of {@code result} if the change was certainly not made
-   * @param unsupported runs instead of {@code result} if the leader's release takes no such calls
    */
   void forward(
       long leader,
       @Nullable Caller caller,
       ForwardedChange change,
       Result result,
-      Runnable retry,
-      Runnable unsupported) {
+      Runnable retry) {
     ForwardedChange.Builder request = change.toBuilder();
     if (caller != null) {
       request.setUser(caller.name()).setUserSince(caller.since());
@@ -87,11 +85,6 @@ public final class ChangeForwarder {
             } catch (InvalidProtocolBufferException e) {
               onUnknown(e);
             }
-          }
-
-          @Override
-          public void onUnsupported() {
-            unsupported.run();
           }
 
           @Override

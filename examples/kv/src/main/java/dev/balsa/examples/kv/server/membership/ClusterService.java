@@ -45,18 +45,14 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   private final ServiceContext context;
   private final MemberChanges changes;
-  private final LeaderCalls leader;
-  private final TokenIssue tokens;
 
   /** Null for a member without a peer port. */
   private volatile ChangeForwarder forwarder;
 
   public ClusterService(
-      ServiceContext context, MemberChanges changes, LeaderCalls leader, TokenIssue tokens) {
+      ServiceContext context, MemberChanges changes) {
     this.context = context;
     this.changes = changes;
-    this.leader = leader;
-    this.tokens = tokens;
   }
 
   /** Forwards changes over the peer port from now on, and takes those that others forward. */
@@ -90,8 +86,6 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
       List<String> urls = PeerUrls.check(request.getPeerURLsList());
       long id = MemberId.ofAdded(urls, context.clusterId(), RANDOM.nextLong());
       new Change<>(
-              ClusterGrpc.getMemberAddMethod(),
-              request,
               client,
               members -> {
                 MemberAddResponse.Builder reply =
@@ -101,12 +95,6 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
                 members.stream().filter(each -> each.getID() == id).forEach(reply::setMember);
                 return reply.build();
               },
-              (reply, members) ->
-                  reply.toBuilder()
-                      .setHeader(context.header(0))
-                      .clearMembers()
-                      .addAllMembers(members)
-                      .build(),
               ForwardedChange.newBuilder().setAdd(request).setAddedId(id).build())
           .start();
     } catch (RequestException e) {
@@ -124,11 +112,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
                 .addAllMembers(members)
                 .build();
     new Change<>(
-            ClusterGrpc.getMemberRemoveMethod(),
-            request,
             client,
             reply,
-            (passed, members) -> reply.apply(members),
             ForwardedChange.newBuilder().setRemove(request).build())
         .start();
   }
@@ -143,11 +128,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
                 .addAllMembers(members)
                 .build();
     new Change<>(
-            ClusterGrpc.getMemberUpdateMethod(),
-            request,
             client,
             reply,
-            (passed, members) -> reply.apply(members),
             ForwardedChange.newBuilder().setUpdate(request).build())
         .start();
   }
@@ -162,11 +144,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
                 .addAllMembers(members)
                 .build();
     new Change<>(
-            ClusterGrpc.getMemberPromoteMethod(),
-            request,
             client,
             reply,
-            (passed, members) -> reply.apply(members),
             ForwardedChange.newBuilder().setPromote(request).build())
         .start();
   }
@@ -264,35 +243,24 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   }
 
   /** A request to change the members, on its way. */
-  private final class Change<Q, A> implements MemberChanges.Outcome {
-    private final MethodDescriptor<Q, A> method;
-    private final Q request;
+  private final class Change<A> implements MemberChanges.Outcome {
     private final StreamObserver<A> client;
     private final Function<List<Member>, A> reply;
-    private final BiFunction<A, List<Member>, A> passedReply;
     private final ForwardedChange change;
-    private final boolean isPassedOn = LeaderCalls.isPassedOn();
     private final Context call = Context.current();
 
     /**
      * Takes a request.
      *
      * @param reply the answer, by the members as they are then
-     * @param passedReply the same, if the leader has answered on its client port
      */
     Change(
-        MethodDescriptor<Q, A> method,
-        Q request,
         StreamObserver<A> client,
         Function<List<Member>, A> reply,
-        BiFunction<A, List<Member>, A> passedReply,
         ForwardedChange change) {
       this.change = change;
-      this.method = method;
-      this.request = request;
       this.client = client;
       this.reply = reply;
-      this.passedReply = passedReply;
     }
 
     void start() {
@@ -324,10 +292,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
     @Override
     public void onElsewhere(long id, Runnable again) {
-      if (isPassedOn) {
+      if (forwarder == null) {
         fail(client, KvError.NOT_LEADER);
-      } else if (forwarder == null) {
-        passToClientPort(id, again);
       } else {
         forward(id, again);
       }
@@ -348,76 +314,10 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
           };
       try {
         Caller caller = context.callers().of(call);
-        forwarder.forward(id, caller, change, result, again, () -> passToClientPort(id, again));
+        forwarder.forward(id, caller, change, result, again);
       } catch (RequestException e) {
         fail(client, e.error());
       }
-    }
-
-    /** For a leader of a release that takes no calls on its peer port. */
-    private void passToClientPort(long id, Runnable again) {
-      Member target = context.machine().members().get(id);
-      if (target == null || target.getClientURLsCount() == 0) {
-        again.run();
-      } else {
-        passOn(target, again);
-      }
-    }
-
-    private void passOn(Member target, Runnable again) {
-      try {
-        Caller caller = context.callers().of(call);
-        if (caller == null) {
-          passOn(target, null, again);
-        } else {
-          // Not what the client has shown: that may be a certificate.
-          tokens.issue(caller, client, token -> passOn(target, token, again));
-        }
-      } catch (RequestException e) {
-        fail(client, e.error());
-      }
-    }
-
-    private void passOn(Member target, String token, Runnable again) {
-      leader.call(
-          target,
-          method,
-          request,
-          token,
-          new StreamObserver<>() {
-            @Override
-            public void onNext(A passed) {
-              answerOnceHere(passed);
-            }
-
-            @Override
-            public void onError(Throwable failure) {
-              if (LeaderCalls.isCertainlyNotTaken(failure)) {
-                again.run();
-              } else {
-                client.onError(errorOf(failure));
-              }
-            }
-
-            @Override
-            public void onCompleted() {}
-          });
-    }
-
-    private Throwable errorOf(Throwable failure) {
-      Status status = Status.fromThrowable(failure);
-      boolean isLeaders =
-          status.getDescription() != null && status.getDescription().startsWith("etcdserver: ");
-      // Of a connection that broke nobody knows what came of the request.
-      return isLeaders ? status.asException() : KvError.TIMED_OUT.exception();
-    }
-
-    private void answerOnceHere(A passed) {
-      onceHere(
-          () ->
-              answer(
-                  client,
-                  passedReply.apply(passed, describe(context.replica().status().membership()))));
     }
 
     /** Clients ask the member that has answered them for the members next. */

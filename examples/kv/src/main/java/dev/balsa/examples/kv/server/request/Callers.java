@@ -38,10 +38,6 @@ public final class Callers {
   public static final Metadata.Key<String> TOKEN =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
-  /** Marks a call that another member forwarded. */
-  public static final Metadata.Key<String> PASSED_ON =
-      Metadata.Key.of("balsa-passed-on", Metadata.ASCII_STRING_MARSHALLER);
-
   private static final Metadata.Key<String> AUTHORIZATION =
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -132,8 +128,7 @@ public final class Callers {
       return context.withValue(CREDENTIALS, shown);
     }
     SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
-    // The certificate of a member that passes a call on says nothing of who has made it.
-    if (session == null || !isCommonNameUser || headers.containsKey(PASSED_ON)) {
+    if (session == null || !isCommonNameUser) {
       return context;
     }
     return context.withValue(CREDENTIALS, new Credentials(null, session));

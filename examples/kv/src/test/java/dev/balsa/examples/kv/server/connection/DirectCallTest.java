@@ -28,7 +28,6 @@ import dev.balsa.examples.kv.server.ServerCommand;
 import dev.balsa.examples.kv.server.connection.Http2Client.Response;
 import dev.balsa.examples.kv.server.grpc.Door;
 import dev.balsa.examples.kv.server.grpc.KvService;
-import dev.balsa.examples.kv.server.membership.LeaderCalls;
 import dev.balsa.examples.kv.server.memory.MemoryBudget;
 import dev.balsa.examples.kv.server.memory.MemoryPool;
 import dev.balsa.examples.kv.server.request.Callers;
@@ -549,7 +548,7 @@ class DirectCallTest {
   @Test
   void directCallsCarryEveryHeaderThatTheServerReads() throws Exception {
     List<String> names = new ArrayList<>();
-    for (Class<?> reader : List.of(Door.class, Callers.class, LeaderCalls.class, KvService.class)) {
+    for (Class<?> reader : List.of(Door.class, Callers.class, KvService.class)) {
       for (Field field : reader.getDeclaredFields()) {
         if (field.getType() == Metadata.Key.class) {
           field.setAccessible(true);

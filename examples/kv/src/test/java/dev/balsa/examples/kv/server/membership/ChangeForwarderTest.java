@@ -82,9 +82,7 @@ class ChangeForwarderTest {
     Duration patience = Duration.ofSeconds(3);
     new ClusterService(
             leader.context,
-            new MemberChanges(leader.context, leader.timer, leader.timer::nanos, patience),
-            new LeaderCalls(null, patience),
-            new TokenIssue(leader.context))
+            new MemberChanges(leader.context, leader.timer, leader.timer::nanos, patience))
         .forwardingWith(atLeader);
   }
 
@@ -105,8 +103,7 @@ class ChangeForwarderTest {
                 outcomes.add(status.toString());
               }
             },
-            () -> outcomes.add("retry"),
-            () -> outcomes.add("unsupported"));
+            () -> outcomes.add("retry"));
   }
 
   private void assertRefused(@Nullable Caller caller, ForwardedChange change, KvError error)
