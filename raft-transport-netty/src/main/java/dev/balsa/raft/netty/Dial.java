@@ -57,7 +57,6 @@ final class Dial extends ByteToMessageDecoder {
   private final Outcome outcome;
   private Channel channel;
   private boolean ended;
-  private boolean acceptsPacing;
 
   Dial(Wiring wiring, EventLoop loop, Address address, MemberId to, int purpose, Outcome outcome) {
     this.wiring = wiring;
@@ -226,14 +225,8 @@ final class Dial extends ByteToMessageDecoder {
       return;
     }
     end();
-    acceptsPacing = reply.getPacing();
     outcome.onAccepted(ctx.channel());
     ctx.pipeline().remove(this);
-  }
-
-  /** Whether the peer that accepted this connection reads marks and parts. */
-  boolean acceptsPacing() {
-    return acceptsPacing;
   }
 
   private String wrong(Wire.HelloReply reply) {

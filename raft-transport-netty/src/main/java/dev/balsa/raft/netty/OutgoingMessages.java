@@ -32,9 +32,6 @@ final class OutgoingMessages extends ChannelInboundHandlerAdapter implements Pac
   private final Counters.Peer counters;
   private final Pacer pacer;
 
-  /** False for a peer of an earlier release, which is sent everything whole and in order. */
-  private final boolean isPaced;
-
   /** The frames that the channel has not been given yet; null outside {@link #drain}. */
   private ByteBuf batch;
 
@@ -45,11 +42,10 @@ final class OutgoingMessages extends ChannelInboundHandlerAdapter implements Pac
   private Future<?> pings;
   private long lastSignNanos;
 
-  OutgoingMessages(Wiring wiring, PeerLink link, Counters.Peer counters, boolean isPaced) {
+  OutgoingMessages(Wiring wiring, PeerLink link, Counters.Peer counters) {
     this.wiring = wiring;
     this.link = link;
     this.counters = counters;
-    this.isPaced = isPaced;
     this.pacer = new Pacer(this, wiring.options().maxQueuedBytes);
   }
 
@@ -82,10 +78,8 @@ final class OutgoingMessages extends ChannelInboundHandlerAdapter implements Pac
       Queued next = link.poll();
       if (next == null) {
         drained = !pacer.sendNext(now);
-      } else if (isPaced) {
-        pacer.add(next, now);
       } else {
-        write(next);
+        pacer.add(next, now);
       }
     }
     if (batch != null) {
@@ -175,10 +169,8 @@ final class OutgoingMessages extends ChannelInboundHandlerAdapter implements Pac
       // Else there are bytes under way, and any bytes are answered with a sign of life.
       channel.writeAndFlush(
           channel.alloc().buffer(FrameDecoder.LENGTH_BYTES).writeInt(0), channel.voidPromise());
-      if (isPaced) {
         pacer.probe(System.nanoTime());
         drain();
-      }
     }
   }
 
@@ -187,9 +179,7 @@ final class OutgoingMessages extends ChannelInboundHandlerAdapter implements Pac
     lastSignNanos = System.nanoTime();
     pacer.onReceived((ByteBuf) message, lastSignNanos);
     ReferenceCountUtil.release(message);
-    if (isPaced) {
       drain();
-    }
   }
 
   @Override

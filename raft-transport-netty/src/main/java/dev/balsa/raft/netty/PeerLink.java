@@ -277,10 +277,9 @@ final class PeerLink {
   }
 
   private void connected(Channel channel) {
-    boolean isPaced = dial.acceptsPacing();
     dial = null;
     this.channel = channel;
-    handler = new OutgoingMessages(wiring, this, counters, isPaced);
+    handler = new OutgoingMessages(wiring, this, counters);
     connectedNanos = System.nanoTime();
     connected = true;
     reported.set(false);

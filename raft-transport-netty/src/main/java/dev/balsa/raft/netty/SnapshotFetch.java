@@ -51,7 +51,6 @@ final class SnapshotFetch extends SimpleChannelInboundHandler<ByteBuf> implement
   private long lastProgressNanos;
   private boolean replied;
   private boolean begun;
-  private boolean isPaced;
   private boolean isCompressed;
   private long size;
   private long position;
@@ -189,7 +188,6 @@ final class SnapshotFetch extends SimpleChannelInboundHandler<ByteBuf> implement
       throw new MalformedMessageException("a snapshot of " + reply.getSize() + " bytes");
     }
     size = reply.getSize();
-    isPaced = reply.getPacing();
     isCompressed = reply.getCompression();
     files.execute(() -> begin(reply.getSize(), reply.getDigest()));
   }
@@ -254,7 +252,7 @@ final class SnapshotFetch extends SimpleChannelInboundHandler<ByteBuf> implement
     files.execute(() -> write(offset, data, length, crc, last));
     if (last) {
       disconnect();
-    } else if (isPaced && channel.isWritable()) {
+    } else if (channel.isWritable()) {
       send(SnapshotFrames.SIGN_OF_LIFE);
     }
   }

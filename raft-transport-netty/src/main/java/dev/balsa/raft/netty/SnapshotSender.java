@@ -73,8 +73,8 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
   private long position;
   private int chunks;
 
-  /** Keeps the link's queue short for heartbeats; null if the peer runs an earlier release. */
-  private SendWindow window;
+  /** Keeps the link's queue short for heartbeats. */
+  private final SendWindow window = new SendWindow();
 
   /** Whether our own disk is at work: for so long the peer is not to blame. */
   private boolean reading;
@@ -172,7 +172,6 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
       return;
     }
     reading = true;
-    window = request.getPacing() ? new SendWindow() : null;
     isAwaited = request.getHearsSignsOfLife();
     isCompressed =
         request.getAcceptsCompression()
@@ -234,7 +233,7 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
         Wire.SnapshotReply.newBuilder()
             .setSize(size)
             .setDigest(digest)
-            .setPacing(window != null)
+            .setPacing(true)
             .setCompression(isCompressed)
             .build()
             .toByteArray());
@@ -275,7 +274,7 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
       throw new MalformedMessageException(
           "a snapshot of " + size + " bytes is asked for from " + offset + " on");
     }
-    expected = window == null ? Expected.NOTHING : Expected.ECHOES;
+    expected = Expected.ECHOES;
     position = offset;
     readNext();
   }
@@ -292,13 +291,10 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
     if (reading || chunks == MAX_CHUNKS || position == size || !channel.isActive()) {
       return;
     }
-    long longest = wiring.options().snapshotChunkBytes;
-    if (window != null) {
-      if (window.available(nanoTime()) <= 0) {
-        return;
-      }
-      longest = Math.min(longest, window.pieceBytes());
+    if (window.available(nanoTime()) <= 0) {
+      return;
     }
+    long longest = Math.min(wiring.options().snapshotChunkBytes, window.pieceBytes());
     reading = true;
     chunks++;
     long from = position;
@@ -337,10 +333,8 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
     if (closeIfRemoved()) {
       return;
     }
-    if (window != null) {
       window.onSent(bytes.length);
       window.onMark(nanoTime());
-    }
     int prefixBytes = SnapshotFrames.prefixBytes(isCompressed);
     ByteBuf prefix =
         channel

@@ -199,18 +199,6 @@ class SnapshotCompressionTest {
             .build());
   }
 
-  @Test
-  void aLeaderOfAnEarlierReleaseSendsPlainChunks() throws Exception {
-    byte[] bytes = {1, 2, 3};
-    playLeader(start(FOLLOWER, true), 3, false)
-        .writeInt(15)
-        .writeLong(0)
-        .writeInt(SnapshotFrames.checksum(0, bytes, 0, 3))
-        .write(bytes);
-    assertThat(await(receiver.outcomes)).isEqualTo("complete");
-    assertThat(receiver.arrived.toByteArray()).isEqualTo(bytes);
-  }
-
   static Stream<Arguments> badChunks() {
     byte[] good = ChunkCompression.compress(new byte[1000]);
     byte[] other = new byte[1000];

@@ -207,18 +207,6 @@ class SnapshotSenderTest {
   }
 
   @Test
-  void aReleasedPeerNeedsToEchoNothing() throws IOException {
-    request();
-    turnDisk();
-    assertThat(Wire.SnapshotReply.parseFrom(said()).getPacing()).isFalse();
-    startFrom(SIZE - (1 << 20));
-    for (int chunk = 0; chunk < 4; chunk++) {
-      turnDisk();
-    }
-    assertThat(channel.isOpen()).isFalse();
-  }
-
-  @Test
   void aDiskThatHangsKeepsNoPeerForEver() {
     request(true);
     pass(TimeUnit.MINUTES.toSeconds(10));

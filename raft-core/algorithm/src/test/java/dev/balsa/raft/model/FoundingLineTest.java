@@ -89,24 +89,6 @@ class FoundingLineTest {
   }
 
   @Test
-  void theReleasedReaderFindsNotesAndClientAddressesUnchanged() {
-    String serving = Member.of(1, "a:1\nrack 1\nrow 2").withClientAddress("http://a").context();
-    Membership membership = of(FOUNDING, serving, "b:1\nno clients");
-    List<String> contexts = stored(membership);
-    assertThat(contexts).containsExactly(serving + LINE, "b:1\nno clients");
-    assertThat(releasedClientAddress(contexts.get(0))).isEqualTo("http://a");
-    assertThat(releasedAddressAndNote(contexts.get(0))).isEqualTo("a:1\nrack 1\nrow 2");
-    assertThat(roundTrip(membership)).isEqualTo(membership);
-  }
-
-  @Test
-  void withoutClientAddressesTheReleasedReaderTakesTheLineForOneAndKeepsTheNote() {
-    String context = stored(of(FOUNDING, "a:1\nnote")).get(0);
-    assertThat(releasedAddressAndNote(context)).isEqualTo("a:1\nnote");
-    assertThat(releasedClientAddress(context)).startsWith("balsa-founding:");
-  }
-
-  @Test
   void aFullContextWithAClientAddressLeavesTheLineToOthers() {
     String full = Member.of(1, ROOMY).withClientAddress("http://a").context();
     assertThat(stored(of(FOUNDING, full, "b:1"))).containsExactly(full, "b:1" + LINE);

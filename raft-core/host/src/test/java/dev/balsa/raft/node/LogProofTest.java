@@ -287,17 +287,6 @@ class LogProofTest {
   }
 
   @Test
-  void aPeerThatCannotAnswerIsNamed() throws IOException {
-    TestMember leader = cluster.leader();
-    TestMember copy = cluster.follower();
-    cluster.all().forEach(member -> member.transport.reportFeatureLevel(1));
-    startWithFinding(copy.id, hosts.stop(copy.id));
-    cluster.tick(1);
-    cluster.other(leader, copy).transport.connectTo(copy.id);
-    assertKept(copy.id, "cannot answer; upgrade it");
-  }
-
-  @Test
   void aFollowerThatStillTakesTheAskerForItsLeaderProvesNothing() throws IOException {
     TestMember leader = cluster.leader();
     hosts.stop(cluster.follower().id);

@@ -304,7 +304,7 @@ public final class PeerGate implements Transport.Listener {
   public RefusedHandshake onHandshake(Transport.Handshake handshake) {
     RefusedHandshake refused = checkHandshake(handshake);
     List<Long> theirs = handshake.foundings();
-    // An earlier release states no foundings, and could not read a long refusal.
+    // A transport that carries no foundings could not carry a long refusal.
     if (theirs.isEmpty() || handshake.clusterId() != context.identity.clusterId()) {
       return refused;
     }

@@ -63,11 +63,6 @@ public final class PeerReports {
     return reports.getOrDefault(id, NONE).statesStage;
   }
 
-  /** Whether the peer has connected, and cannot read those. */
-  public synchronized boolean lacksStage(long id) {
-    return reports.containsKey(id) && !statesStage(id);
-  }
-
   /**
    * Whether this member's id has connected with another directory, which claims to be its first.
    */

@@ -170,12 +170,7 @@ public final class LogProof {
     for (Claim claim : unproven.values()) {
       LogCheck query = queryOf(claim);
       for (Member member : claim.membership.members()) {
-        if (reports.lacksStage(member.id())) {
-          claim.objection =
-              "member "
-                  + MemberId.text(member.id())
-                  + " cannot answer; upgrade it, or its custom transport";
-        } else if (member.id() != query.from()) {
+        if (member.id() != query.from()) {
           send(claim.group, query, member.id());
         }
       }
@@ -202,7 +197,7 @@ public final class LogProof {
   private void askNewerPeers(Claim claim) {
     LogCheck query = queryOf(claim);
     for (long peer : reports.ids()) {
-      if (!claim.membership.contains(peer) && peer != query.from() && !reports.lacksStage(peer)) {
+      if (!claim.membership.contains(peer) && peer != query.from()) {
         send(claim.group, query, peer);
       }
     }
