@@ -254,10 +254,10 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
     onRead();
     // So that nothing more is read.
     position = size;
-    send(lastWord).addListener(sent -> closeUnlessPaced());
+    send(lastWord).addListener(sent -> closeUnlessEchoed());
   }
 
-  private void closeUnlessPaced() {
+  private void closeUnlessEchoed() {
     if (expected != Expected.ECHOES) {
       channel.close();
     }
@@ -359,7 +359,7 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
     onProgress();
     wiring.counters().snapshotBytesSent.add(bytes);
     if (position == size && chunks == 0) {
-      closeUnlessPaced();
+      closeUnlessEchoed();
     } else {
       readNext();
     }

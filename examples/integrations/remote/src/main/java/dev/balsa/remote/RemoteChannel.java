@@ -26,9 +26,6 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class RemoteChannel<C, R> implements OrderedSession.Channel<C, Indexed<R>>, ContextCarrier {
-  /** For a server of an earlier release, which does not report it. */
-  private static final Duration ASSUMED_TIME_TO_LIVE = Duration.ofMinutes(1);
-
   private final RemoteClient<C, R, ?, ?> client;
   private final EventLoop loop;
   private final long shard;
@@ -184,9 +181,7 @@ final class RemoteChannel<C, R> implements OrderedSession.Channel<C, Indexed<R>>
   }
 
   private static Duration timeToLiveOf(Response closed) {
-    return closed.getTimeToLiveMillis() > 0
-        ? Duration.ofMillis(closed.getTimeToLiveMillis())
-        : ASSUMED_TIME_TO_LIVE;
+    return Duration.ofMillis(closed.getTimeToLiveMillis());
   }
 
   @Override

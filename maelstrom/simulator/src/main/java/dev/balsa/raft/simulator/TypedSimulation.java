@@ -11,7 +11,6 @@ import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.derive.DerivedGenerator;
 import dev.balsa.raft.simulator.derive.Replacements;
 import dev.balsa.raft.simulator.lint.CallScan;
-import dev.balsa.raft.simulator.lint.CopyScan;
 import dev.balsa.raft.simulator.lint.KeptJar;
 import dev.balsa.raft.simulator.lint.SinceScan;
 import dev.balsa.raft.simulator.lint.Warning;
@@ -668,7 +667,6 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
     M machine = machines.get();
     CallScan.scan(machine, warnings);
     SinceScan.scan(machine.machineControl().orElseThrow(), derivedCodecs, warnings);
-    CopyScan.scan(machine, warnings);
     Reference.close(machine);
   }
 

@@ -102,11 +102,9 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
   }
 
   /**
-   * Lets an unchanged copy of the previous release run all commands and timers, until the group's
-   * application version is raised to {@code version}. This machine's code then needs no {@link
-   * Versioned#version} checks there. Queries and reports always run this machine's code. Call it
-   * once, in the constructor of a {@code JdbcMachine} or {@code RocksMachine}; see
-   * docs/5-reference/source-copies.md.
+   * Lets the previous release run all commands and timers, until the group's application version is
+   * raised to {@code version}. {@link #runPreviousRelease} calls it, and a kept release may. Do not
+   * call it in new code: nothing checks that the copy is the code that is deployed.
    *
    * <p>This machine then supports at least {@code version}, and a new group is raised before its
    * first command. Until the raise, a command that the copy cannot decode is rejected with {@code
