@@ -3,7 +3,6 @@ package dev.balsa.raft.simulator;
 
 import dev.balsa.raft.simulator.cluster.Focus;
 import dev.balsa.raft.simulator.nemesis.FaultKind;
-import dev.balsa.raft.simulator.nemesis.ProfileAliases;
 import java.time.Duration;
 import java.util.List;
 
@@ -89,11 +88,6 @@ public record Profile(String name, String story, int members, Duration duration,
               MINUTE,
               Faults.tornPowerCuts()),
           of("leader-isolated", "the leader is isolated", 5, FaultKind.LOST_LEADER),
-          of(
-              "leader-rejoins",
-              "the leader is isolated and rejoins (the same faults as leader-isolated)",
-              5,
-              FaultKind.LOST_LEADER),
           of("deaf-leader", "the leader can send but receives nothing", 5, FaultKind.DEAF_LEADER),
           of(
               "deaf-follower",
@@ -271,11 +265,6 @@ public record Profile(String name, String story, int members, Duration duration,
           of(
               "majority-disks-full",
               "the disks of a majority are full for a while",
-              5,
-              FaultKind.FULL_MAJORITY),
-          of(
-              "majority-disks-freed",
-              "full disks get space again (the same faults as majority-disks-full)",
               5,
               FaultKind.FULL_MAJORITY),
           of(
@@ -599,8 +588,7 @@ public record Profile(String name, String story, int members, Duration duration,
   }
 
   /**
-   * The profile with this name. The short codes such as {@code N01} are aliases: the result has the
-   * code as its {@link #name} and is otherwise equal to the profile in {@link #all}.
+   * The profile with this name.
    *
    * @throws IllegalArgumentException if there is none; the message lists the valid names
    */
@@ -610,13 +598,9 @@ public record Profile(String name, String story, int members, Duration duration,
         return profile;
       }
     }
-    String resolved = ProfileAliases.resolve(name);
     for (Profile profile : ALL) {
-      if (profile.name.equals(resolved)) {
-        // Callers rely on named(x).name() being x, for example as the key of a map.
-        return resolved.equals(name)
-            ? profile
-            : new Profile(name, profile.story, profile.members, profile.duration, profile.faults);
+      if (profile.name.equals(name)) {
+        return profile;
       }
     }
     List<String> names = ALL.stream().map(Profile::name).toList();

@@ -27,29 +27,6 @@ class ProfileTest {
     return kinds;
   }
 
-  /** The profile names of the release, in its order, which {@code --profile all} follows. */
-  private static final List<String> RELEASED =
-      List.of(
-          ("swarm swarm-3 swarm-2 swarm-1 swarm-fixed beyond calm power-cuts torn-power-cuts"
-                  + " N01 N02 N03 N04 N05 N06 N07 N08 N09 N10 N11 N12 N13 N14"
-                  + " P01 P02 P03 P04 P05 P06 P07 broken-snapshots P08 churn"
-                  + " M01 M02 M03 M04 M05 M06 M07 U01 C01 C02 T01 T02 floods hand-overs"
-                  + " P09 P10 D01 D02 D03 D04 D05 sick-disks disk-errors")
-              .split(" "));
-
-  @Test
-  void everyReleasedNameResolvesToTheProfileAtItsPosition() {
-    for (int i = 0; i < RELEASED.size(); i++) {
-      String name = RELEASED.get(i);
-      Profile listed = Profile.all().get(i);
-      assertThat(Profile.named(name))
-          .isEqualTo(
-              new Profile(
-                  name, listed.story(), listed.members(), listed.duration(), listed.faults()));
-      assertThat(Profile.named(listed.name())).isSameAs(listed);
-    }
-  }
-
   @Test
   void listedNamesAreUniqueWords() {
     assertThat(Profile.all())

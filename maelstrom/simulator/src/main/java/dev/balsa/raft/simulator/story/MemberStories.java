@@ -108,7 +108,7 @@ public final class MemberStories extends Story {
   }
 
   /**
-   * majority-disks-full, majority-disks-freed: the disks of a majority are full, and get room
+   * majority-disks-full: the disks of a majority are full, and get room
    * again.
    */
   public boolean fullMajority() {

@@ -3,7 +3,6 @@ package dev.balsa.raft.simulator.tool;
 
 import dev.balsa.raft.simulator.SeedResult;
 import dev.balsa.raft.simulator.SimulationReport;
-import dev.balsa.raft.simulator.nemesis.ProfileAliases;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.Writer;
@@ -79,7 +78,7 @@ final class Campaign {
     try (Reader in = Files.newBufferedReader(file)) {
       state.load(in);
     }
-    if (!resolved(profile).equals(resolved(state.getProperty("profile", "")))) {
+    if (!profile.equals(state.getProperty("profile", ""))) {
       throw new IOException(
           file + " is of the profile " + state.getProperty("profile") + ", not of " + profile);
     }
@@ -88,13 +87,6 @@ final class Campaign {
     firstSeeds.putAll(numbers(state, FIRST_SEED));
     report =
         new SimulationReport(number(state, "seeds"), number(state, "vacuous"), number(state, "events"), number(state, "virtualNanos"), number(state, "acknowledged"), number(state, "reads"), number(state, "refused"), number(state, "unknown"), number(state, "leaders"), number(state, "crashes"), numbers(state, FAULT), numbers(state, MARK), number(state, "uncheckedRejections"), new TreeMap<>(), List.of(), new TreeMap<>());
-  }
-
-  /** Resolves an alias in the first word, so that a campaign resumes under either name. */
-  private static String resolved(String campaign) {
-    String[] words = campaign.split(" ", 2);
-    words[0] = ProfileAliases.resolve(words[0]);
-    return String.join(" ", words);
   }
 
   private SortedMap<String, Long> numbers(Properties state, String prefix) throws IOException {

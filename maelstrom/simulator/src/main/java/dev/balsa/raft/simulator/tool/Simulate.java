@@ -11,7 +11,6 @@ import dev.balsa.raft.simulator.SimulationReport;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.coverage.Marks;
 import dev.balsa.raft.simulator.coverage.Withheld;
-import dev.balsa.raft.simulator.nemesis.ProfileAliases;
 import dev.balsa.raft.simulator.search.Minimizer;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -241,10 +240,7 @@ public final class Simulate implements Callable<Integer> {
     check();
     if (which.profiles) {
       for (Profile each : Profile.all()) {
-        String alias = ProfileAliases.codeOf(each.name());
-        out()
-            .printf(
-                "%-29s %-3s %d members: %s%n", each.name(), alias, each.members(), each.story());
+        out().printf("%-29s %d members: %s%n", each.name(), each.members(), each.story());
       }
       return 0;
     }
