@@ -21,11 +21,12 @@ final class AcceptedBreaks {
   /**
    * The packages and types that a machine, a codec or a query handler can call. A kept jar is
    * stored data: it is linked against each later Balsa, and its team cannot edit it. Only the host
-   * calls {@code MachineControl}.
+   * calls {@code MachineControl}, {@code MigrationControl} and {@code Transport}.
    */
   private static final Pattern CALLED_BY_KEPT_JARS =
       Pattern.compile(
-          "dev\\.balsa\\.(jdbc|rocksdb|raft\\.service|raft\\.spi(?!\\.MachineControl\\b)|raft\\.node\\.RaftException"
+          "dev\\.balsa\\.(jdbc|rocksdb|raft\\.service|raft\\.node\\.RaftException"
+              + "|raft\\.spi(?!\\.(MachineControl|MigrationControl|Transport)\\b)"
               + "|raft\\.model\\.MemberId|remote\\.(Protocol|QueryHandler))\\b.*");
 
   /** From each change, as the gate prints it, to its upgrade step. */

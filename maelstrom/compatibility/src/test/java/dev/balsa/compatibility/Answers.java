@@ -52,7 +52,20 @@ final class Answers {
   }
 
   void verify(ServiceMember member) {
+    // The first leader of the working tree lifts an older group, some time after its election.
+    answers.replaceAll((request, answer) -> isLevel(request) ? lifted(answer) : answer);
+    answers.keySet().stream()
+        .filter(Answers::isLevel)
+        .forEach(request -> ShardService.await(member, request, get(request)));
     verify(member.toString(), member::call);
+  }
+
+  private static boolean isLevel(String request) {
+    return request.startsWith("level ");
+  }
+
+  private static String lifted(String level) {
+    return "" + Math.max(Integer.parseInt(level), Build.newestRelease().featureLevel());
   }
 
   void verify(String name, UnaryOperator<String> call) {

@@ -37,12 +37,12 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The packages that each release exports are still there, binary and source compatible, apart from
+ * The packages that the newest release exports are still there, binary and source compatible, apart from
  * the {@link AcceptedBreaks}.
  */
 class ApiCompatibilityIT {
   static Stream<Arguments> artifacts() {
-    return Build.builtSince(0)
+    return Build.live()
         .flatMap(
             release ->
                 Stream.of(
@@ -70,40 +70,25 @@ class ApiCompatibilityIT {
         release);
   }
 
-  static Stream<Build> releasesWithFeatureTable() {
-    return Build.builtSince(7);
-  }
-
   /** Unlike a pinned file, the release cannot be pinned again to make this pass. */
   @ParameterizedTest
-  @MethodSource("releasesWithFeatureTable")
+  @MethodSource("dev.balsa.compatibility.Build#live")
   void releasedLevelsKeepTheirFeatures(Build release) {
     int level = release.featureLevel();
+    // A gate is deleted once every supported release has its feature.
     assertThat(PinnedBytes.features(Build.CURRENT, level))
         .as("the features up to level %s; a new feature needs a new level", level)
         .isNotEmpty()
-        .containsExactlyElementsOf(PinnedBytes.features(release, level));
-  }
-
-  static Stream<Build> releasesWithIntegrations() {
-    return Build.builtSince(2);
-  }
-
-  static Stream<Build> releasesWithServerAndNode() {
-    return Build.builtSince(6);
+        .isSubsetOf(PinnedBytes.features(release, level));
   }
 
   static Stream<Arguments> integrations() {
-    List<String> names =
-        List.of("remote", "admin", "jdbc", "rocksdb", "micrometer", "spring-boot-starter");
-    return Stream.concat(
-        releasesWithIntegrations()
-            .flatMap(release -> names.stream().map(name -> Arguments.of(release, name))),
-        releasesWithServerAndNode().map(release -> Arguments.of(release, "server")));
+    return Stream.of("remote", "admin", "jdbc", "rocksdb", "micrometer", "spring-boot-starter", "server")
+        .map(name -> Arguments.of(Build.newestRelease(), name));
   }
 
   @ParameterizedTest
-  @MethodSource("releasesWithServerAndNode")
+  @MethodSource("dev.balsa.compatibility.Build#live")
   void maelstromNodeIsCompatible(Build release) throws IOException {
     assertPackageIsCompatible(
         "dev.balsa.raft.maelstrom",
@@ -136,7 +121,7 @@ class ApiCompatibilityIT {
   }
 
   @ParameterizedTest
-  @MethodSource("releasesWithIntegrations")
+  @MethodSource("dev.balsa.compatibility.Build#live")
   void springPropertiesRemain(Build release) throws IOException {
     assertThat(properties(Build.CURRENT)).containsAll(properties(release)).contains("balsa.id");
   }
@@ -153,7 +138,7 @@ class ApiCompatibilityIT {
 
   /** Clients in other languages are generated from this file. */
   @ParameterizedTest
-  @MethodSource("releasesWithIntegrations")
+  @MethodSource("dev.balsa.compatibility.Build#live")
   void theRemoteProtocolKeepsItsCallsAndFields(Build release) throws IOException {
     assertThat(declarations(Build.CURRENT))
         .containsAll(declarations(release))
@@ -203,11 +188,9 @@ class ApiCompatibilityIT {
             "incompatible changes in %s since %s; see 'Accepted breaks' in maelstrom/compatibility/README.md",
             artifact, release)
         .isEmpty();
-    if (release == Build.newestRelease()) {
       assertThat(accepted.stream().filter(change -> !found.contains(change)))
           .as("lines of accepted-breaks.txt that name no change since %s; delete them", release)
           .isEmpty();
-    }
   }
 
   private static List<JApiClass> compare(

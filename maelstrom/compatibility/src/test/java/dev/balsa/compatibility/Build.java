@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The packaged source trees that the tests compare. {@code .ci/compatibility} builds them. */
+/** The releases and the working tree. {@code .ci/compatibility} builds the newest release. */
 enum Build {
   RELEASE_8B1A292("8b1a292", 0),
   RELEASE_C2F0D16D("c2f0d16", 1),
@@ -61,15 +61,9 @@ enum Build {
     return releases().get(releases().size() - 1);
   }
 
-  /**
-   * The releases from this level on that this run can start: the oldest and the newest, or all with
-   * {@code .ci/compatibility --extended}.
-   */
-  static Stream<Build> builtSince(int level) {
-    List<Build> all = releases();
-    List<Build> built =
-        Boolean.getBoolean("balsa.extended") ? all : List.of(all.get(0), newestRelease());
-    return built.stream().filter(release -> release.featureLevel >= level);
+  /** The releases that run beside the working tree. Of the others, only the data is left. */
+  static Stream<Build> live() {
+    return Stream.of(newestRelease());
   }
 
   boolean isRelease() {
@@ -84,6 +78,11 @@ enum Build {
   /** The highest level that this build supports, which a cluster that it founds reaches. */
   int featureLevel() {
     return featureLevel;
+  }
+
+  /** The level at which the working tree runs this release's groups: it lifts the older ones. */
+  int liftedLevel() {
+    return Math.max(featureLevel, newestRelease().featureLevel);
   }
 
   private Path root() {

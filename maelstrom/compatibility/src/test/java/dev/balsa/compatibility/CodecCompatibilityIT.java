@@ -14,12 +14,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Derived codecs write, read and refuse the same random values as those of a release. */
 class CodecCompatibilityIT {
   /** Earlier releases have fewer collection types, and sort the maps of a snapshot. */
-  static Stream<Build> releases() {
-    return Build.builtSince(5);
-  }
-
   @ParameterizedTest
-  @MethodSource("releases")
+  @MethodSource("dev.balsa.compatibility.Build#live")
   void commandsSnapshotsAndCanonicalStatesKeepTheirBytes(Build release) throws IOException {
     List<String> expected = outcomesOn(release);
     List<String> actual = outcomesOn(Build.CURRENT);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.compatibility;
 
+import java.util.stream.Stream;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -20,14 +21,6 @@ import javax.tools.ToolProvider;
  * shows binary compatibility. Maven compiles the same sources against the working tree.
  */
 final class ConsumerClasses {
-  /** The classes that need the API of each feature level. */
-  private static final Map<Integer, List<String>> BY_LEVEL =
-      Map.of(
-          2, List.of("Counters", "RemoteLoad", "Requests", "ShardHost"),
-          3, List.of("FaultyCounters", "Level3Host"),
-          4, List.of("MigratingCounters", "Level4Host"),
-          5, List.of("OrderedLoad", "Level5Host"));
-
   private static final Map<Build, Path> COMPILED = new EnumMap<>(Build.class);
 
   private ConsumerClasses() {}
@@ -52,10 +45,8 @@ final class ConsumerClasses {
     Path sources = Build.ownFile("src/test/java/dev/balsa/compatibility/consumer");
     List<String> arguments =
         new ArrayList<>(List.of("-proc:none", "-cp", classPath(release), "-d", classes.toString()));
-    for (int level = 0; level <= release.featureLevel(); level++) {
-      for (String name : BY_LEVEL.getOrDefault(level, List.of())) {
-        arguments.add(sources.resolve(name + ".java").toString());
-      }
+    try (Stream<Path> files = Files.list(sources)) {
+      files.forEach(file -> arguments.add(file.toString()));
     }
     ByteArrayOutputStream errors = new ByteArrayOutputStream();
     int status =

@@ -46,7 +46,7 @@ final class ConvertedScenario implements Scenario {
   private final Path unconverted;
 
   ConvertedScenario(Build release, Path home, List<String> addresses) throws IOException {
-    this.level = release.featureLevel();
+    this.level = release.liftedLevel();
     this.home = home;
     members = ServiceMember.cluster(home, addresses);
     first = members.get(0);

@@ -30,7 +30,7 @@ final class DividedScenario implements Scenario {
   private final Answers answers;
 
   DividedScenario(Build release, Path home, List<String> addresses) throws IOException {
-    this.level = release.featureLevel();
+    this.level = release.liftedLevel();
     this.home = home;
     members = ServiceMember.cluster(home, addresses);
     first = members.get(0);

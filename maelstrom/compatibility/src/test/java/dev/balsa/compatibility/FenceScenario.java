@@ -54,7 +54,7 @@ final class FenceScenario implements Scenario {
     for (ServiceMember member : members) {
       member.start(release);
     }
-    ServiceClient.create(1, members, release.featureLevel());
+    ServiceClient.create(1, members, release.liftedLevel());
     // The read returns once this member knows that the founding is committed.
     members.get(1).call("read 1");
     assertThat(members.get(1).call("conflict 1")).isEmpty();

@@ -18,16 +18,13 @@ import java.util.List;
  * <p>Version N multiplies each restocked quantity by N, so an answer shows which code has run.
  */
 final class FrozenScenario implements Scenario {
-  private static final String SOURCES = "src/main/java/" + GeneratedProject.PACKAGE;
-
   private final GeneratedProject project;
   private final List<ServiceMember> members;
   private final ServiceMember first;
   private final Answers answers;
 
   FrozenScenario(Build release, Path home, List<String> addresses) throws IOException {
-    // Projects that later releases generate have a kept release instead.
-    project = new GeneratedProject(Build.RELEASE_FFD1AF3B, release, home);
+    project = new GeneratedProject(release, home);
     members = ServiceMember.cluster(home, addresses);
     first = members.get(0);
     answers = new Answers(home.resolve("answers.txt"));
@@ -35,40 +32,9 @@ final class FrozenScenario implements Scenario {
 
   @Override
   public void fill(Build writer, int round) throws IOException {
-    if (round == 1) {
-      project.generate(SOURCES, GeneratedServer.RESOURCES);
-      startAll(writer);
-      restock("original", 1);
-      freezeAndEdit(1);
-      startAll(writer);
-      restock("first-copy", 1);
-      raiseTo(2);
-      restock("raised", 2);
-      freezeAndEdit(2);
-    }
     startAll(writer);
     restock("second-copy-" + round, 2);
     close();
-  }
-
-  /** Freezes this version, and then writes the next one's rule and SQL file. */
-  private void freezeAndEdit(int version) throws IOException {
-    close();
-    Path tool = project.folder().resolve("Releases.java");
-    project.copyTemplate("java/" + GeneratedProject.PACKAGE + "Releases.java", tool);
-    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-    Process freeze =
-        new ProcessBuilder(java, tool.toString(), "freeze", "" + version)
-            .directory(project.folder().toFile())
-            .redirectErrorStream(true)
-            .start();
-    String output = new String(freeze.getInputStream().readAllBytes(), UTF_8);
-    assertThat(freeze.onExit().join().exitValue()).as("freeze printed %s", output).isZero();
-    Files.delete(tool);
-
-    Path folder = project.folder();
-    GeneratedProject.writeVersion(
-        version + 1, folder.resolve(SOURCES), folder.resolve(GeneratedServer.RESOURCES));
   }
 
   private void restock(String item, int expectedVersion) {

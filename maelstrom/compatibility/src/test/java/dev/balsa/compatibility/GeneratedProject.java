@@ -19,17 +19,10 @@ final class GeneratedProject {
   private static final String TEMPLATES = "examples/archetype/sqlite/src/test/";
   private static final String SCHEMA = "db/migration/V1__tables.sql";
 
-  private final Build generator;
   private final Build release;
   private final Path folder;
 
   GeneratedProject(Build release, Path home) {
-    this(release, release, home);
-  }
-
-  /** A project that an earlier release has generated. */
-  GeneratedProject(Build generator, Build release, Path home) {
-    this.generator = generator;
     this.release = release;
     folder = home.resolve(GeneratedServer.PROJECT);
   }
@@ -46,9 +39,9 @@ final class GeneratedProject {
     copyTemplate("resources/" + SCHEMA, folder.resolve(resources).resolve(SCHEMA));
   }
 
-  void copyTemplate(String name, Path file) throws IOException {
+  private void copyTemplate(String name, Path file) throws IOException {
     Files.createDirectories(file.getParent());
-    String template = generator.commit() + ":" + TEMPLATES + name;
+    String template = release.commit() + ":" + TEMPLATES + name;
     Process git = new ProcessBuilder("git", "show", template).redirectOutput(file.toFile()).start();
     assertThat(git.onExit().join().exitValue()).as("git show %s", template).isZero();
   }
@@ -104,6 +97,6 @@ final class GeneratedProject {
                   jars, List.of(Build.testClasses()), GeneratedServer.class.getName()),
           member.arguments());
     }
-    members.forEach(member -> ShardService.await(member, "level", "" + release.featureLevel()));
+    members.forEach(member -> ShardService.await(member, "level", "" + release.liftedLevel()));
   }
 }

@@ -37,7 +37,7 @@ final class GeneratedScenario implements Scenario {
   }
 
   @Override
-  public void fill(Build writer, int round) throws IOException, SQLException {
+  public void fill(Build writer, int round) throws IOException {
     if (round == 1) {
       project.generate("", "");
     }
@@ -48,41 +48,16 @@ final class GeneratedScenario implements Scenario {
     answers.record(first, "call reserve-%s Reserve %s 3".formatted(round, item), ".*quantity=3]");
     answers.record(first, "call too-many-%s Reserve %s 8".formatted(round, item), "out-of-stock");
     String stock = ".*onHand=10, reserved=3]";
-    if (release.compareTo(Build.RELEASE_16D01CFD) < 0) {
-      answers.record(members.get(1), "ask GetStock " + item, stock);
-    } else {
       // Its reservations expire by the wall clock, so a later run finds none.
       assertThat(members.get(1).call("ask GetStock " + item)).matches(stock);
       answers.record(members.get(1), "on-hand " + item, "10");
-    }
     ShardService.order(first, "backup " + backupOf(round));
-    if (hasWriteBuffer()) {
-      fillWriteBuffer(round);
-    }
     close();
-    if (round == 1) {
-      assertBufferedRowsAreMissing();
-    }
-  }
-
-  private boolean hasWriteBuffer() {
-    return release == Build.RELEASE_16D01CFD;
-  }
-
-  /** The kill must follow within a tick, because an idle group commits its buffer. */
-  private void fillWriteBuffer(int round) {
-    String item = "buffered-" + round;
-    // Stored first, so that it is checked first. A repeated call would restore a lost command.
-    answers.put("on-hand " + item, "12");
-    answers.record(first, "call %s-a Restock %s 5".formatted(item, item), ".*onHand=5.*");
-    answers.record(first, "call %s-b Reserve %s 99".formatted(item, item), "out-of-stock");
-    answers.record(first, "call %s-c Restock %s 7".formatted(item, item), ".*onHand=12.*");
-    answers.record(first, "on-hand " + item, "12");
   }
 
   /** Checks that the release was killed in time, so that only its log has the last commands. */
   private void assertBufferedRowsAreMissing() throws IOException, SQLException {
-    if (!hasWriteBuffer()) {
+    if (release != Build.RELEASE_16D01CFD) {
       return;
     }
     // A copy, because SQLite recovers and deletes the WAL of a database that it opens.
@@ -96,7 +71,7 @@ final class GeneratedScenario implements Scenario {
         ResultSet items = statement.executeQuery("SELECT group_concat(item) FROM stock")) {
       assertThat(items.next()).isTrue();
       assertThat(items.getString(1))
-          .as("committed items; if the kill came too late, store the scenario again")
+          .as("committed items")
           .isEqualTo("item-1");
     } finally {
       Cluster.deleteTree(copy);

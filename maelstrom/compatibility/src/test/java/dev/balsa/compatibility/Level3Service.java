@@ -112,22 +112,7 @@ final class Level3Service {
   }
 
   private void checkHeap(ServiceMember host) {
-    long hashFormats =
-        service.hosts.stream()
-            .filter(ServiceMember::isUp)
-            .map(each -> each.build() == Build.RELEASE_792C0118)
-            .distinct()
-            .count();
-    if (Integer.parseInt(host.call("level " + HEAP)) < 5) {
-      // The machine is compared by its sessions alone, so it has no hash.
-      assertThat(check(host, HEAP)).isEqualTo("EQUAL ");
-    } else if (hashFormats > 1) {
-      // 792c0118 hashes a derived state in another format, which must not count as a difference.
-      assertThat(host.call("check " + HEAP)).startsWith("INCOMPLETE");
-      assertThat(host.call("undecided " + HEAP)).isEqualTo("[]");
-    } else {
       assertThat(check(host, HEAP)).matches("EQUAL \\p{XDigit}+");
-    }
   }
 
   /** Repeats a state check until it has compared all replicas. */

@@ -36,12 +36,8 @@ class Level3UpgradeIT {
     }
   }
 
-  static Stream<Build> releases() {
-    return Build.builtSince(3);
-  }
-
   @ParameterizedTest
-  @MethodSource("releases")
+  @MethodSource("dev.balsa.compatibility.Build#live")
   void upgradeAndRollbackApplyEachCommandOnce(Build release) throws Exception {
     service = new ShardService(home, release, 3);
     level3 = new Level3Service(service);

@@ -54,17 +54,11 @@ final class LogScenario implements Scenario {
         .filteredOn(line -> line.startsWith("entry"))
         .hasSize((15 + 16) * round + 11 + 4);
     assertThat(contents).filteredOn(line -> line.startsWith("snapshot")).hasSize(2);
-    if (writer.featureLevel() >= 1) {
       writeWithRepair(writer, home.resolve("repair-" + round));
       recordContents(writer, "repair-" + round);
-    }
-    if (level >= 1) {
       fillTombstones(writer, round);
-    }
-    if (level >= 3) {
       run(writer, "write", log("skips"));
       run(writer, Level3DirectoryProgram.class, log("skips"), "" + 10 * round);
-    }
   }
 
   private void fillTombstones(Build writer, int round) throws IOException {
@@ -87,8 +81,7 @@ final class LogScenario implements Scenario {
   public void verify(Build reader, int round) throws IOException {
     clusterIds.verify("cluster id on " + reader, cluster -> clusterId(reader, cluster));
     verifyContents(reader, "plain");
-    // 8b1a292 has no repair, but must read a log that was written with it.
-    if (level >= 1 || round > 1) {
+    if (level >= 1) {
       String name = "repair-" + round;
       verifyContents(reader, name);
       corruptAndRepair(home.resolve(name));
@@ -115,10 +108,8 @@ final class LogScenario implements Scenario {
 
   @Override
   public void finishRollback() {
-    if (level >= 1) {
       assertThat(run(Build.THIS_JVM, ManyTombstonesProgram.class, log("many")))
           .containsExactly("30000");
-    }
   }
 
   @Override

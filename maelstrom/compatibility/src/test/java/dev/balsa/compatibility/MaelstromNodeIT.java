@@ -42,7 +42,7 @@ class MaelstromNodeIT {
 
   /** The node with the built-in workloads, and one with a user's typed machine. */
   static Stream<Arguments> programs() {
-    return Build.builtSince(6)
+    return Build.live()
         .flatMap(
             release -> Stream.of("Main", "example.LinKv").map(main -> Arguments.of(release, main)));
   }

@@ -9,7 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A SQLite group that two of its three founders have run without the preset. Its feature level is
+ * A SQLite group that two of its three founders have run without the preset. Its feature level was
  * still pending, so its commands were logged at level 0, before any settings.
  */
 @NullMarked
@@ -25,12 +25,8 @@ final class PendingScenario implements Scenario {
   @Override
   public void fill(Build writer, int round) throws IOException {
     restart(writer);
-    if (round == 1) {
-      early.forEach(member -> order(member, "create 1"));
-    }
     service.sell(early.get(0), 2 * round - 1);
     service.sell(early.get(1), 2 * round);
-    service.awaitOnAll("pending", "true");
     close();
   }
 
@@ -38,7 +34,7 @@ final class PendingScenario implements Scenario {
   public void verify(Build reader, int round) throws IOException {
     restart(reader);
     early.forEach(service::verify);
-    service.awaitOnAll("pending", "true");
+    service.awaitOnAll("level", "" + Build.newestRelease().featureLevel());
   }
 
   /** The last founder starts empty, so only the log shows it that the group is not a new one. */
@@ -48,7 +44,7 @@ final class PendingScenario implements Scenario {
     ServiceMember late = service.members.get(2);
     service.start(late, Build.THIS_JVM);
     order(late, "create 1");
-    service.awaitOnAll("level", "" + Build.THIS_JVM.featureLevel());
+    service.awaitOnAll("level", "" + Build.newestRelease().featureLevel());
     service.sell(late, 4);
     service.members.forEach(service::verify);
     ShardService.await(late, "check 1", "EQUAL");

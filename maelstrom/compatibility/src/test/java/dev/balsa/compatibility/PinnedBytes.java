@@ -64,29 +64,44 @@ final class PinnedBytes {
   static List<String> of(int level, Path home) throws IOException, SQLException {
     PinnedBytes bytes = new PinnedBytes();
     PinnedCluster groups = new PinnedCluster(home.resolve("groups"), level);
-    new PinnedRuns(groups, level).groups();
+    new PinnedRuns(groups).groups();
     bytes.addCluster("Groups", groups);
-    if (level >= 2) {
       PinnedCluster shards = new PinnedCluster(home.resolve("shards"), level);
-      new PinnedRuns(shards, level).shards();
+      new PinnedRuns(shards).shards();
       bytes.addCluster("Shards", shards);
       bytes.addDatabase(shards.directory(1).resolve("machines/group-1/data/state.sqlite"));
-    }
     PinnedCluster tables = new PinnedCluster(home.resolve("tables"), level);
     new PinnedSessionTable(tables).run();
     bytes.addOutcomes("Full session tables", tables);
     bytes.addSnapshots("Full session tables", tables);
-    // Below level 3, a failed statement stops its replica, and no hash is compared.
-    if (level >= 3) {
       PinnedCluster sql = new PinnedCluster(home.resolve("sql"), level);
       PinnedSql.run(sql);
       bytes.addOutcomes("SQL", sql);
-    }
     RecordKinds.assertAllowed(RecordKinds.below(home, /* hasTypedEntries= */ true), level);
-    bytes.addLogFiles(home.resolve("files"), level);
+    bytes.addLogFiles(home.resolve("files"));
     // Some features change only messages, or only what happens after a fault.
     bytes.lines.add("# Features");
     bytes.lines.addAll(features(Build.THIS_JVM, level));
+    return bytes.lines;
+  }
+
+  /**
+   * The outcomes that depend on the level that a log has stated, for each level below those that the
+   * working tree runs at. Stored logs replay with these rules.
+   */
+  static List<String> ofOlderLevels(Path home) throws IOException, SQLException {
+    PinnedBytes bytes = new PinnedBytes();
+    for (int level = 0; level < Build.newestRelease().featureLevel(); level++) {
+      PinnedCluster tables = new PinnedCluster(home.resolve("tables-" + level), level);
+      new PinnedSessionTable(tables).run();
+      bytes.addOutcomes("Level " + level + ", full session tables", tables);
+      // Below level 3, a failed statement stopped its replica, so no log goes on after one.
+      if (level >= 3) {
+        PinnedCluster sql = new PinnedCluster(home.resolve("sql-" + level), level);
+        PinnedSql.run(sql);
+        bytes.addOutcomes("Level " + level + ", SQL", sql);
+      }
+    }
     return bytes.lines;
   }
 
@@ -158,16 +173,12 @@ final class PinnedBytes {
   }
 
   /** Covers the framing of segments, snapshots and {@code member.state}. */
-  private void addLogFiles(Path directory, int level) throws IOException {
+  private void addLogFiles(Path directory) throws IOException {
     String log = directory.toString();
     LoadedBuild.run(
-        Build.THIS_JVM, LogProgram.class, level >= 1 ? "write-with-repair" : "write", log);
-    if (level >= 1) {
+        Build.THIS_JVM, LogProgram.class, "write-with-repair", log);
       LoadedBuild.run(Build.THIS_JVM, DirectoryProgram.class, "write", log, "10");
-    }
-    if (level >= 3) {
       LoadedBuild.run(Build.THIS_JVM, Level3DirectoryProgram.class, log, "10");
-    }
     lines.add("# The files of a log");
     try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.sorted().toList()) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.compatibility;
 
+import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -13,12 +14,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * At each feature level, the working tree writes the bytes in {@code levels}, which that level's
+ * At each feature level that it runs at, the working tree writes the bytes in {@code levels}, which that level's
  * release can read.
  */
 class PinnedBytesIT {
   static IntStream levels() {
-    return IntStream.rangeClosed(0, Build.CURRENT.featureLevel());
+    return IntStream.rangeClosed(Build.newestRelease().featureLevel(), Build.CURRENT.featureLevel());
   }
 
   @ParameterizedTest(name = "level {0}")
@@ -30,5 +31,13 @@ class PinnedBytesIT {
     assertThat(written)
         .as("the bytes of level %s; see 'Pinned bytes' in maelstrom/compatibility/README.md", level)
         .hasSameTextualContentAs(PinnedBytes.file(level));
+  }
+
+  /** No command pins this file again: a stored command applies identically forever. */
+  @Test
+  void olderLevelsKeepTheirOutcomes(@TempDir Path home) throws IOException, SQLException {
+    Path written = Build.ownFile("target/level-older.txt");
+    assertThat(Files.write(written, PinnedBytes.ofOlderLevels(home)))
+        .hasSameTextualContentAs(Build.ownFile("levels/older.txt"));
   }
 }

@@ -22,20 +22,18 @@ import java.util.Set;
 import java.util.function.LongFunction;
 
 /**
- * The calls whose bytes are pinned. Most are tried at every level, so that a refusal is pinned too.
+ * The calls whose bytes are pinned.
  */
 final class PinnedRuns {
   private static final Set<Long> BOTH = Set.of(1L, 2L);
   private static final Set<Long> FIRST = Set.of(1L);
 
   private final PinnedCluster cluster;
-  private final int level;
   private final RaftHost first;
   private final RaftHost second;
 
-  PinnedRuns(PinnedCluster cluster, int level) {
+  PinnedRuns(PinnedCluster cluster) {
     this.cluster = cluster;
-    this.level = level;
     first = cluster.hosts.get(0);
     second = cluster.hosts.get(1);
   }
@@ -100,7 +98,7 @@ final class PinnedRuns {
     cluster.step(name + " snapshot", node.takeSnapshot());
   }
 
-  /** Shards on each database, and the catalog. Their machines need level 2. */
+  /** Shards on each database, and the catalog. */
   void shards() throws IOException {
     Shards<Counters.Command, Long, Counters> shards = startShards(first);
     startShards(second);
@@ -118,16 +116,14 @@ final class PinnedRuns {
     cluster.step("create shard 12", shards.create(12, FIRST));
     cluster.step("delete shard 12", shards.delete(12));
     cluster.step("choose the catalog's voters", shards.setCatalogVoters(FIRST));
-    if (level >= 3) {
       cluster.stop(second);
       cluster.step("recover shard 8", shards.planRecovery(8, 1).thenCompose(shards::recover));
-    }
     cluster.step("catalog snapshot", shards.catalog().takeSnapshot());
   }
 
   private Shards<Counters.Command, Long, Counters> startShards(RaftHost host) throws IOException {
     LongFunction<Counters> machines =
-        level >= 4 ? new MigratingCounters(2, 0)::of : FaultyCounters::of;
+        new MigratingCounters(2, 0)::of;
     return Shards.on(host, Counters.COMMANDS, machines)
         .founders(PinnedCluster.MEMBERS)
         .supportedVersion(2)
@@ -138,8 +134,6 @@ final class PinnedRuns {
     String name = "shard " + shard;
     cluster.step(name + " key", client.proposeOnce("key", new Counters.Add("local", 1)));
     cluster.step(name + " alarm", client.propose(new Counters.SetAlarm(Duration.ofSeconds(1))));
-    // Below level 3, each of these would stop the replica.
-    if (level >= 3) {
       for (String fault : List.of("decline", "violate", "transact", "fail")) {
         cluster.step(name + " " + fault, client.proposeOnce(fault, new Counters.Add(fault, 1)));
       }
@@ -147,7 +141,6 @@ final class PinnedRuns {
       node.haltedEntry()
           .ifPresent(
               halted -> cluster.step(name + " skip", node.skipEntry(halted.index(), Set.of())));
-    }
     checkAndSnapshot(name, first.find(shard).orElseThrow());
   }
 }

@@ -33,7 +33,7 @@ final class PlainScenario implements Scenario {
     if (round == 1) {
       GROUPS.forEach(group -> order(member, "create " + group));
     }
-    service.awaitOnAll("level", "" + release.featureLevel());
+    service.awaitOnAll("level", "" + release.liftedLevel());
     service.sell(member, 2 * round - 1);
     service.awaitOnAll("snapshot", "ok");
     service.sell(member, 2 * round);
@@ -44,7 +44,7 @@ final class PlainScenario implements Scenario {
   public void verify(Build reader, int round) throws IOException {
     restart(reader);
     service.verify(member);
-    service.awaitOnAll("level", "" + release.featureLevel());
+    service.awaitOnAll("level", "" + release.liftedLevel());
   }
 
   /** Neither the newest level nor the next start changes what the rows mean. */

@@ -17,11 +17,10 @@ class RollbackIT {
   @TempDir private Path home;
 
   static Stream<Arguments> archives() {
-    return Build.builtSince(0)
+    return Build.live()
         .flatMap(
             release ->
                 StoredData.of(release).stream()
-                    .filter(StoredData::isRolledBack)
                     .map(data -> Arguments.of(release, data)));
   }
 

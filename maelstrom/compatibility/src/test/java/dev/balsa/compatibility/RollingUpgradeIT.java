@@ -42,13 +42,8 @@ class RollingUpgradeIT {
 
   private void startCluster(Build release) {
     cluster = Cluster.start("upgrade", 3, release.member(), List.of("--snapshot-count=2000"));
-    if (release.featureLevel() > 0) {
-      // A cluster whose leader restarts before this would stay at level 0.
-      for (MemberProcess member : cluster.members()) {
-        await(
-            "the feature level of " + release,
-            () -> featureLevel(member).out().startsWith(levelOf(release)));
-      }
+    for (MemberProcess member : cluster.members()) {
+      await("the feature level of " + release, () -> featureLevel(member).out().startsWith(levelOf(release)));
     }
   }
 
@@ -59,12 +54,8 @@ class RollingUpgradeIT {
     }
   }
 
-  static Stream<Build> releases() {
-    return Build.builtSince(0);
-  }
-
   @ParameterizedTest
-  @MethodSource("releases")
+  @MethodSource("dev.balsa.compatibility.Build#live")
   void upgradeAndRollbackLoseNoAcknowledgedWrite(Build release) throws IOException {
     startCluster(release);
     MemberProcess first = cluster.member(1);
@@ -102,12 +93,8 @@ class RollingUpgradeIT {
     }
   }
 
-  static Stream<Build> releasesBelowTheNewestLevel() {
-    return releases().filter(release -> release.featureLevel() < Build.CURRENT.featureLevel());
-  }
-
   @ParameterizedTest
-  @MethodSource("releasesBelowTheNewestLevel")
+  @MethodSource("dev.balsa.compatibility.Build#live")
   void featureLevelIsRaisedOnlyWhenAllMembersAreUpgraded(Build release) {
     startCluster(release);
     MemberProcess first = cluster.member(1);
@@ -131,17 +118,9 @@ class RollingUpgradeIT {
       assertThat(last.stop()).isZero();
       last.use(release.member());
       cluster.start(last);
-      if (release.featureLevel() == 0) {
-        await(
-            "a refusal of the released member",
-            () -> first.log().contains("it supports feature level 0"));
-        assertThat(cluster.client(last).serves()).isFalse();
-      } else {
-        // This release reads the level in its own log.
         await("the end of the released member", () -> !last.isAlive());
         assertThat(last.awaitEnd()).isNotZero();
         assertThat(last.log()).contains("is at feature level " + Build.CURRENT.featureLevel());
-      }
       last.kill();
       start(last, Build.CURRENT, load);
       load.stop();

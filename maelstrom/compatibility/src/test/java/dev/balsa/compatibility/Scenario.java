@@ -6,8 +6,10 @@ package dev.balsa.compatibility;
  * The release writes round 1, which is stored. Before a rollback, the working tree adds round 2.
  */
 interface Scenario extends AutoCloseable {
-  /** Stores data and its answers, and then kills the members. */
-  void fill(Build writer, int round) throws Exception;
+  /** Stores data and its answers, and then kills the members. Only the newest release is run. */
+  default void fill(Build writer, int round) throws Exception {
+    throw new UnsupportedOperationException("only older releases have stored this scenario");
+  }
 
   /** Opens the data of this round and those before, and checks it. The members may stay up. */
   void verify(Build reader, int round) throws Exception;

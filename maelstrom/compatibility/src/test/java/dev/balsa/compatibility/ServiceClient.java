@@ -46,9 +46,9 @@ final class ServiceClient {
   }
 
   /** Continues in a group whose client has gone. */
-  static ServiceClient resume(long group, ServiceMember member) {
-    ServiceClient client = new ServiceClient(group, List.of(member));
-    client.total = Long.parseLong(member.call("read " + group).split(" ", -1)[0]);
+  static ServiceClient resume(long group, List<ServiceMember> members) {
+    ServiceClient client = new ServiceClient(group, members);
+    client.total = Long.parseLong(client.callAny("read " + group).split(" ", -1)[0]);
     return client;
   }
 

@@ -43,12 +43,8 @@ class ServiceUpgradeIT {
     members.forEach(ServiceMember::kill);
   }
 
-  static Stream<Build> releases() {
-    return Build.builtSince(1);
-  }
-
   @ParameterizedTest
-  @MethodSource("releases")
+  @MethodSource("dev.balsa.compatibility.Build#live")
   void upgradeAndRollbackApplyEachCommandOnce(Build release) throws Exception {
     ServiceMember first = members.get(0);
     ServiceMember second = members.get(1);

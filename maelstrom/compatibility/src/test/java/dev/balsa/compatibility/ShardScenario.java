@@ -59,7 +59,7 @@ final class ShardScenario implements Scenario {
 
   @Override
   public void fill(Build writer, int round) throws IOException {
-    if (round > 1 && level >= 5) {
+    if (round > 1) {
       service.startClient(orderedClient, release, OrderedLoad.class);
       continueOrderedSessions();
     }
@@ -194,10 +194,8 @@ final class ShardScenario implements Scenario {
     second.stop();
     cluster.start(second, Build.THIS_JVM, Code.of(round.version()));
     continueOrderedSessions();
-    if (level >= 4) {
       writer.skipAndMigrate();
       new Level3Service(service).checkStates(first);
-    }
     writer.recordAnswers();
     cluster.verifyAnswers();
 
@@ -232,9 +230,6 @@ final class ShardScenario implements Scenario {
   }
 
   private void continueOrderedSessions() {
-    if (level < 5) {
-      return;
-    }
     List<Integer> results =
         IntStream.rangeClosed(sentInOrder + 1, sentInOrder + BURST).boxed().toList();
     sentInOrder += BURST;

@@ -15,7 +15,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** Writes one round of {@link ShardScenario}, with all that the cluster's feature level allows. */
+/** Writes one round of {@link ShardScenario}. */
 final class ShardWriter {
   /** An alarm that is not due while the stored data is in use. */
   private static final Duration FAR_AWAY = Duration.ofDays(100 * 365);
@@ -31,7 +31,7 @@ final class ShardWriter {
   ShardWriter(ShardCluster cluster, Round round) {
     this.cluster = cluster;
     this.round = round;
-    level = cluster.level;
+    level = Build.newestRelease().featureLevel();
     service = cluster.service;
     level3 = new Level3Service(service);
     first = cluster.first;
@@ -48,52 +48,30 @@ final class ShardWriter {
     }
     service.openSessions();
     service.write(first);
-    if (level >= 4) {
       level3.haltAndSkip(first);
-    }
-    if (level >= 5) {
       round.ordered().forEach(this::createAndAwaitMigration);
-    }
-    if (level >= 3) {
       recoverAndResize(writer);
-    }
     // Every replica takes a snapshot after a skip, so the entries to replay must follow it.
-    if (level >= 4) {
       skipAndMigrate();
-    } else if (level == 3) {
-      level3.haltAndSkip(first);
-    }
     writeAndDelete();
-    if (level >= 5) {
       round.ordered().forEach(this::openOrderedSession);
-    }
-    if (level >= 6) {
       List.of(1L, 2L).forEach(this::transact);
-    }
-    if (level >= 3) {
       level3.reject(first);
       leaveFindings(round.diverged());
       backUp();
       leaveResizeUnfinished(round.growing());
-    }
     recordAnswers();
     GROUPS.forEach(group -> order(first, "snapshot " + group));
   }
 
   private void found() {
-    if (level == 2) {
-      service.create();
-      return;
-    }
     level3.create();
     // The catalog must keep its quorum while the second host is down.
     order(first, "catalog-voters 1");
-    if (level >= 4) {
       createAndAwaitMigration(REFUSING);
       createAndAwaitMigration(REPLACED);
       cluster.inBackup.record(first, "once " + REFUSING + " 1", "1");
       cluster.inBackup.record(first, "send " + REFUSING + " migrated-3 conflict", "1");
-    }
   }
 
   /** A new shard migrates to the service's version by itself. */
@@ -127,14 +105,10 @@ final class ShardWriter {
     second.kill();
     Level3Service.recover(first, first, abandoned);
     SHARDS.forEach(shard -> Level3Service.recover(first, first, shard));
-    if (level >= 5) {
       cluster.notes.record(
           first, "branch " + abandoned, "term=[1-9]\\d* index=[1-9]\\d* absent=.2. epochs=.\\d+.");
-    }
 
-    if (level >= 4) {
       cluster.start(first, writer, Code.of(round.version()));
-    }
     cluster.start(second, writer, Code.of(round.version()));
     for (long shard : SHARDS) {
       Level3Service.discard(first, shard, second);
@@ -202,17 +176,15 @@ final class ShardWriter {
   private void backUp() {
     cluster.notes.put("hashes", level3.checkStates(first).toString());
     String contents = first.call("backup " + cluster.backup(round));
-    int version = level >= 4 ? round.version() : 2;
+    int version = round.version();
     assertThat(contents)
         .contains("group=1 level=%s version=%s durable=true".formatted(level, version))
         .contains("group=4 level=%s version=%s durable=false".formatted(level, version));
     cluster.notes.put("backup", contents);
-    if (level >= 4) {
       String ids = first.call("ids " + cluster.backup(round));
       assertThat(ids).contains("permanent=true").doesNotContain("false", "unknown", "origin=0");
       cluster.notes.put("ids", ids);
       replaceLiveShard();
-    }
   }
 
   /** The restore would refuse a backup with another service id. */

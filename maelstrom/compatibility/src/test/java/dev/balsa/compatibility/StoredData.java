@@ -28,7 +28,7 @@ enum StoredData {
   CONVERTED(Build.RELEASE_339CF3B4, ConvertedScenario.class),
   DIVIDED(Build.RELEASE_9A140618, DividedScenario.class),
   GENERATED(Build.RELEASE_310E9850, GeneratedScenario.class),
-  FROZEN(Build.RELEASE_FFD1AF3B, FrozenScenario.class),
+  FROZEN(FrozenScenario.class, Build.RELEASE_FFD1AF3B, Build.RELEASE_327828EA),
   KEPT(Build.RELEASE_327828EA, KeptScenario.class),
   PLAIN(PlainScenario.class, Build.RELEASE_1A2188A8, Build.RELEASE_327828EA),
   PENDING(PendingScenario.class, Build.RELEASE_327828EA),
@@ -65,15 +65,10 @@ enum StoredData {
     this.releases = List.of(releases);
   }
 
-  /** Writes a release's archives. Arguments: {@code COMMIT [SCENARIO...]}. */
+  /** Writes the newest release's archives of the named scenarios, or of all. */
   public static void main(String[] arguments) throws Exception {
-    Build release =
-        Build.releases().stream()
-            .filter(each -> each.commit().equals(arguments[0]))
-            .findAny()
-            .orElseThrow(
-                () -> new IllegalArgumentException("add " + arguments[0] + " to Build.java"));
-    List<String> chosen = List.of(arguments).subList(1, arguments.length);
+    Build release = Build.newestRelease();
+    List<String> chosen = List.of(arguments);
     assertThat(of(release).stream().map(StoredData::toString))
         .as("scenarios of %s", release)
         .containsAll(chosen);
@@ -114,17 +109,12 @@ enum StoredData {
         .noneMatch(method -> method.getName().equals("finishUpgrade") && method.isDefault());
   }
 
-  /** The first start makes the tails equal, so a rollback would show nothing about them. */
-  boolean isRolledBack() {
-    return this != TAILS;
-  }
-
   boolean hasTypedEntries(Build release) {
     return this != LOG && this != KV && release != Build.RELEASE_8B1A292;
   }
 
   void unpack(Build release, Path home) throws IOException {
-    assertThat(archive(release)).as("run '.ci/compatibility store %s'", release.commit()).exists();
+    assertThat(archive(release)).as("run '.ci/compatibility store'").exists();
     Files.createDirectories(home);
     Shell.run("tar", "-xJf", archive(release).toString(), "-C", home.toString()).succeeds();
   }

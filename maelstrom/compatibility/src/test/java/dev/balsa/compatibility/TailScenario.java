@@ -28,7 +28,6 @@ final class TailScenario implements Scenario {
   /** Each of the two leaders has committed a command that adds 1. */
   private static final long ANSWERED = 2;
 
-  private static final long OLD_TAIL = 10;
   private static final long NEW_TAIL = 100;
   private static final long AFTER_THE_UPGRADE = 1_000;
 
@@ -47,37 +46,6 @@ final class TailScenario implements Scenario {
     program = isTyped ? ServiceProgram.class : CounterProgram.class;
     groups = isTyped ? List.of(1L, 2L) : List.of(1L);
     members = ServiceMember.cluster(home.resolve("cluster"), addresses);
-  }
-
-  @Override
-  public void fill(Build writer, int round) throws IOException {
-    start(writer, 1, 2, 3);
-    for (long group : groups) {
-      members.forEach(member -> order(member, "create " + group));
-    }
-    awaitLevel();
-    moveLeadersTo(member(1));
-    submit(member(1), 1);
-    awaitTotal(1);
-    leaveTail(member(1), OLD_TAIL);
-
-    start(writer, 2, 3);
-    moveLeadersTo(member(2));
-    submit(member(2), 1);
-    awaitTotal(ANSWERED);
-    leaveTail(member(2), NEW_TAIL);
-    assertLogsEndDifferently();
-  }
-
-  private void leaveTail(ServiceMember leader, long amount) {
-    members.stream().filter(member -> !member.equals(leader)).forEach(ServiceMember::kill);
-    submit(leader, amount);
-    pause(500); // for the write; a later check fails if it is missing
-    leader.kill();
-  }
-
-  private void moveLeadersTo(ServiceMember target) {
-    groups.forEach(group -> ServiceMember.moveLeader(group, members, target));
   }
 
   /** The newest tail survives if its member is needed for the election, and is dropped if not. */
@@ -139,7 +107,7 @@ final class TailScenario implements Scenario {
   private void awaitLevel() {
     for (ServiceMember member : members) {
       groups.forEach(
-          group -> ShardService.await(member, "level " + group, "" + release.featureLevel()));
+          group -> ShardService.await(member, "level " + group, "" + release.liftedLevel()));
     }
   }
 

@@ -25,52 +25,6 @@ enum TornData {
 
   private static final String ANSWERED = "answered.txt";
 
-  /** Writes the archive of the release whose commit is the argument. */
-  public static void main(String[] arguments) throws IOException {
-    Build release =
-        Build.releases().stream()
-            .filter(each -> each.commit().equals(arguments[0]))
-            .findAny()
-            .orElseThrow();
-    Path home = Files.createTempDirectory(Build.ownFile("target"), "torn-");
-    Path stored = home.resolve("stored");
-    try (StoredPorts ports = new StoredPorts(release)) {
-      PowerCut.Recording cuts = PowerCut.record(release, home, ports.addresses(3));
-      for (TornData data : values()) {
-        data.fill(release, cuts, stored, ports);
-      }
-    }
-    Shell.run(
-            "tar",
-            "-cJf",
-            archive(release).toString(),
-            "--exclude=*.out",
-            "--sort=name",
-            "--owner=0",
-            "--group=0",
-            "--numeric-owner",
-            "--mtime=2026-01-01",
-            "-C",
-            stored.toString(),
-            ".")
-        .succeeds();
-    Cluster.deleteTree(home);
-  }
-
-  private void fill(Build release, PowerCut.Recording cuts, Path home, StoredPorts ports)
-      throws IOException {
-    PowerCut cut =
-        this == COMMAND || this == COMMAND_OPENED ? cuts.inACommand() : cuts.inAConfiguration();
-    for (ServiceMember member : members(home, ports)) {
-      cut.leave(member, PowerCut.Stored.ONLY_THE_TRAILER);
-      if (this == COMMAND_OPENED || this == CONFIGURATION_OPENED) {
-        member.start(release);
-        member.kill();
-      }
-    }
-    Files.writeString(home.resolve(toString()).resolve(ANSWERED), cut.answered() + "\n");
-  }
-
   private static Path archive(Build release) {
     return Build.ownFile("releases").resolve(release.commit()).resolve("torn.tar.xz");
   }

@@ -42,7 +42,7 @@ class TornDataIT {
           members.forEach(member -> ShardService.await(member, "repairs 1", blocked));
           assertThat(members.get(0).call("recover 1")).isEqualTo("ok");
         }
-        PowerCut.assertServes(members, answered);
+        assertServes(members, answered);
       } finally {
         members.forEach(ServiceMember::kill);
       }
@@ -50,5 +50,13 @@ class TornDataIT {
     try (Stream<Path> files = Files.walk(home)) {
       assertThat(files).noneMatch(file -> file.getFileName().toString().startsWith("lost-"));
     }
+  }
+
+  /** Adds one command to this many, and waits until no member repairs anything. */
+  private static void assertServes(List<ServiceMember> members, int commands) {
+    String receipt = members.get(0).call("add-once 1 after-" + commands);
+    assertThat(receipt).startsWith(commands + 1 + " at ");
+    members.forEach(member -> assertThat(member.call("read 1")).startsWith(commands + 1 + " "));
+    members.forEach(member -> ShardService.await(member, "repairs 1", "[]"));
   }
 }

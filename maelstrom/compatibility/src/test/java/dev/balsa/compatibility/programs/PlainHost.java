@@ -98,7 +98,6 @@ public final class PlainHost {
           TypedClient.of(Codec.STRING, node).proposeOnce(words[2], words[3]).join().value();
       case "find" -> node.read(() -> group.machine().find(words[2])).join();
       case "level" -> node.status().membership().featureLevel();
-      case "pending" -> node.status().membership().isLevelPending();
       case "strict" -> node.read(() -> GroupSettings.of(node).isStrict()).join();
       case "check" -> node.checkState().join().verdict();
       case "leads" -> node.readyTerm() > 0;
