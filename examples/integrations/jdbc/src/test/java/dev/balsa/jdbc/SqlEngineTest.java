@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The engine's version, and conversions that stored commands depend on. */
 class SqlEngineTest {
   private static final String CHANGED =
-      "A driver that changes this splits replicas in a rolling upgrade. Before you update it, list the change in changes.md, and see upgrades.md#change-the-sql-engine";
+      "A driver that changes this splits replicas in a rolling upgrade. Before you update it, list the change in CHANGELOG.md, and see upgrades.md#change-the-sql-engine";
 
   private static final class Empty extends JdbcMachine<String, String> {
     Empty(SqlDatabase database) {

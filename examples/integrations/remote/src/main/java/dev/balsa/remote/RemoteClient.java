@@ -218,8 +218,7 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
   }
 
   /**
-   * Opens a session whose commands a shard applies in the order of their calls. It needs feature
-   * level 5. Its commands {@linkplain OrderedSession#propose queue in the session}, and do not
+   * Opens a session whose commands a shard applies in the order of their calls. Its commands {@linkplain OrderedSession#propose queue in the session}, and do not
    * count toward {@code maxRequests}. It ends if a command is the oldest for {@code timeout}, or
    * this client is closed.
    */

@@ -7,7 +7,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * A member asks the leader for a membership change, and repeats the message until it has the
- * outcome. Handled by the host, from feature level 1; the core ignores it.
+ * outcome. Handled by the host; the core ignores it.
  *
  * @param route sender and receiver
  * @param term the only term in which the receiver may start the change; the same in each repetition

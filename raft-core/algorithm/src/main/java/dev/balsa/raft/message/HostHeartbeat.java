@@ -6,7 +6,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Replaces the heartbeats of all sleeping groups of one event loop. It belongs to no group and no
- * term, and confirms no read. Hosts exchange it at feature level 1; a {@code RawNode} ignores it.
+ * term, and confirms no read. Hosts exchange it; a {@code RawNode} ignores it.
  *
  * @param route sender and receiver
  * @param bootEpoch the sender's boot epoch

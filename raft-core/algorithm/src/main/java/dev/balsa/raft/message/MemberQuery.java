@@ -8,7 +8,7 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks a member about its replica, or answers that. Sent from feature level 3. The core ignores it.
+ * Asks a member about its replica, or answers that. The core ignores it.
  *
  * @param route sender and receiver
  * @param request names the question; the answer repeats it

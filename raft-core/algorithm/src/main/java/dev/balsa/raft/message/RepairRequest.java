@@ -7,7 +7,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Asks any member for intact copies of entries whose data is corrupt at the sender. Hosts exchange
- * it at feature level 1; a {@code RawNode} ignores it.
+ * it; a {@code RawNode} ignores it.
  *
  * @param route sender and receiver
  * @param term the sender's term

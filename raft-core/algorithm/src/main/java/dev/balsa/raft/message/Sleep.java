@@ -4,7 +4,7 @@ package dev.balsa.raft.message;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Stops or restarts the heartbeats of an idle group. Hosts exchange it at feature level 1; a {@code
+ * Stops or restarts the heartbeats of an idle group. Hosts exchange it; a {@code
  * RawNode} ignores it.
  *
  * @param route sender and receiver

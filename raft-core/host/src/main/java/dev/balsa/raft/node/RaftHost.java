@@ -320,8 +320,7 @@ public final class RaftHost implements AutoCloseable {
    * the replicas have changed since the plan, and with {@link OutcomeUnknownException} if the
    * source fails or stops answering.
    *
-   * <p>An unreachable voter that returns takes the recovered state, as a learner. From feature
-   * level 5 on, it keeps its own if it has gone on to accept writes since the recovery, until you
+   * <p>An unreachable voter that returns takes the recovered state, as a learner. It keeps its own if it has gone on to accept writes since the recovery, until you
    * call {@link RaftNode#replaceState} on it.
    */
   public CompletableFuture<Founding> recover(RecoveryPlan plan) {
@@ -332,7 +331,7 @@ public final class RaftHost implements AutoCloseable {
    * The step of {@code Shards.restore} that replaces this host's stopped replica by a backup's
    * state; use that method. <b>The replica's log is dropped;</b> its database or snapshot is set
    * aside. When the group is added again, this host is its only member, at its {@linkplain
-   * Members#sharedAddress shared address}. Needs feature level 3.
+   * Members#sharedAddress shared address}.
    *
    * @param founding a {@linkplain Founding#successor successor} of the group's, above the backup's
    *     index. A stored log that it does not supersede is refused with {@link BackupException}
@@ -384,7 +383,7 @@ public final class RaftHost implements AutoCloseable {
    * Asks these hosts about their replicas of a group, which need not run here. Returns one line for
    * each host whose replica is missing, halted, failed, odd, under repair, out of disk space or far
    * behind in applying, or that does not answer within a request timeout. Hosts that are not
-   * {@linkplain #isReachable reachable}, or do not support feature level 3, are left out. For any
+   * {@linkplain #isReachable reachable} are left out. For any
    * thread.
    */
   public CompletableFuture<Map<Long, String>> unhealthyReplicas(long group, Set<Long> hosts) {

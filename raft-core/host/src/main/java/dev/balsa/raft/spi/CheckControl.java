@@ -9,8 +9,7 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Internal: connects the host's state check to a typed state machine, which implements it. The
- * entries need feature level 3.
+ * Internal: connects the host's state check to a typed state machine, which implements it.
  *
  * <p><b>Threads.</b> Any.
  *

@@ -38,15 +38,6 @@ class EntryRepairTest {
     cluster = other.cluster;
   }
 
-  private void foundAtLevelZero() {
-    cluster.all().forEach(member -> member.transport.reportFeatureLevel(0));
-    cluster.network.intercept(
-        (message, delivery) -> {
-          assertThat(message).isNotInstanceOfAny(RepairRequest.class, RepairResponse.class);
-          delivery.run();
-        });
-  }
-
   @Test
   void membersWithDifferentCorruptEntriesRepairEachOtherWithoutALeader() {
     long last = members.write(5);
@@ -327,31 +318,6 @@ class EntryRepairTest {
     cluster.tickUntil(() -> sole.fatal != null);
     assertThat(sole.fatal).hasStackTraceContaining("corrupt entry at index " + last);
     assertThat(sole.machine().commands()).containsExactly("c0", "c1");
-  }
-
-  @Test
-  void atLevelZeroTheLeaderSendsASnapshotForAnEntryThatWasAcknowledged() {
-    foundAtLevelZero();
-    long last = members.write(3);
-    TestMember corrupt = cluster.follower();
-    corrupt.disk.corrupt(1, last - 1);
-    members.restart(corrupt);
-    members.awaitHealthy();
-    assertThat(corrupt.installed).hasSize(1);
-  }
-
-  @Test
-  void atLevelZeroANewLeaderResendsTheEntryAndWithoutOneTheReasonIsNamed() {
-    foundAtLevelZero();
-    long last = members.write(3);
-    members.crashAll();
-    TestMember corrupt = cluster.member(1);
-    corrupt.disk.corrupt(1, last - 1);
-    cluster.start(1);
-    assertThat(members.awaitBlocked(corrupt).description()).contains("feature level 1");
-    cluster.start(2);
-    members.awaitHealthy();
-    assertThat(corrupt.host.metrics().entriesRepaired.value()).isOne();
   }
 
   @Test

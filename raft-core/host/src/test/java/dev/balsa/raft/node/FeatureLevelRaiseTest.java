@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import dev.balsa.raft.spi.LogEngine;
+import dev.balsa.raft.contract.MemoryTransport;
+import org.junit.jupiter.params.provider.CsvSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -19,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The feature level of new, mixed and upgraded clusters. */
 class FeatureLevelRaiseTest {
   private static final int NEWEST = RaftHost.supportedFeatureLevel();
+  private static final int PREVIOUS = NEWEST - 1;
 
   private final TestCluster cluster = TestCluster.ofThree();
 
@@ -30,6 +36,7 @@ class FeatureLevelRaiseTest {
 
   private void restart(long id, int supportedLevel) {
     cluster.crash(id);
+    cluster.member(id).maxFeatureLevel = NEWEST;
     cluster.start(id);
     cluster.member(id).transport.reportFeatureLevel(supportedLevel);
   }
@@ -40,16 +47,16 @@ class FeatureLevelRaiseTest {
     return raised;
   }
 
-  /** Founds the cluster at level 0. */
+  /** Founds the cluster at the previous level. */
   private void foundWithOldRelease() {
-    cluster.all().forEach(member -> member.transport.reportFeatureLevel(0));
-    assertThat(level()).isZero();
+    cluster.restartAllWith(PREVIOUS);
+    assertThat(level()).isEqualTo(PREVIOUS);
   }
 
   private void upgradeAll() {
     for (TestMember member : cluster.all()) {
       restart(member.id, NEWEST);
-      assertThat(level()).isZero();
+      assertThat(level()).isEqualTo(PREVIOUS);
     }
   }
 
@@ -62,15 +69,6 @@ class FeatureLevelRaiseTest {
   }
 
   @Test
-  void aNewClusterWaitsForItsLastFounder() {
-    cluster.foundByMajority();
-    cluster.crash(3);
-    assertThat(level()).isZero();
-    cluster.start(3);
-    assertThat(level()).isEqualTo(NEWEST);
-  }
-
-  @Test
   void anUpgradedClusterKeepsItsLevelUntilItIsRaised() {
     foundWithOldRelease();
     upgradeAll();
@@ -80,92 +78,24 @@ class FeatureLevelRaiseTest {
   }
 
   @Test
-  void aRaiseToANamedLevelNeedsOnlyThatLevelAndNeverLowersIt() {
-    foundWithOldRelease();
-    upgradeAll();
-    restart(cluster.follower().id, 2);
-    assertThat(level()).isZero();
-    RaftNode<?> leader = cluster.leader().node();
-    for (int wanted : new int[] {2, 2, 1}) {
-      CompletableFuture<Membership> raised = leader.raiseFeatureLevelTo(wanted);
-      cluster.tickUntilDone(raised);
-      assertThat(raised.join().featureLevel()).isEqualTo(2);
-    }
-    for (int invalid : new int[] {0, NEWEST + 1}) {
-      assertThatThrownBy(() -> leader.raiseFeatureLevelTo(invalid))
-          .isInstanceOf(IllegalArgumentException.class)
-          .hasMessageContainingAll("1 to " + NEWEST, "is " + invalid);
-    }
-  }
-
-  @ParameterizedTest
-  @ValueSource(ints = {1, 2})
-  void aClusterAcceptsThePreviousReleaseUntilItIsRaised(int old) {
-    cluster.all().forEach(member -> member.transport.reportFeatureLevel(old));
-    assertThat(level()).isEqualTo(old);
+  void aClusterAcceptsThePreviousReleaseUntilItIsRaised() {
+    cluster.restartAllWith(PREVIOUS);
+    assertThat(level()).isEqualTo(PREVIOUS);
     cluster.all().forEach(member -> restart(member.id, NEWEST));
-    assertThat(level()).isEqualTo(old);
+    assertThat(level()).isEqualTo(PREVIOUS);
     assertThat(SleepingCluster.gauge(cluster.follower(), "groups_below_feature_level"))
         .isEqualTo(1);
 
     long id = cluster.follower().id;
-    restart(id, old);
-    assertThat(OutcomeTest.failure(raise())).hasMessageContaining(id + " supports level " + old);
+    restart(id, PREVIOUS);
+    assertThat(OutcomeTest.failure(raise())).hasMessageContaining(id + " supports level " + PREVIOUS);
     restart(id, NEWEST);
     assertThat(raise().join().featureLevel()).isEqualTo(NEWEST);
 
-    restart(id, old);
+    restart(id, PREVIOUS);
     cluster.tick(30);
     assertThat(cluster.leader().status().progress())
         .anyMatch(peer -> peer.id() == id && !peer.active());
-  }
-
-  @Test
-  void anUpgradedClusterKeepsItsLevelWhenAFounderArrivesLate() {
-    cluster.beginWithoutFoundingId();
-    cluster.crash(3);
-    foundWithOldRelease();
-    restart(1, NEWEST);
-    restart(2, NEWEST);
-    assertThat(level()).isZero();
-    cluster.start(3);
-    assertThat(level()).isZero();
-    assertThat(cluster.leader().status().membership().isBound()).isTrue();
-  }
-
-  @Test
-  void aNewClusterReachesTheNewestLevelWhateverRestartsBeforeItsLastFounderArrives() {
-    cluster.foundByMajority();
-    cluster.crash(3);
-    assertThat(level()).isZero();
-    restart(1, NEWEST);
-    restart(2, NEWEST);
-    assertThat(level()).isZero();
-    cluster.start(3);
-    assertThat(level()).isEqualTo(NEWEST);
-  }
-
-  @Test
-  void anUpgradedClusterSaysWhatItLacksAndGetsItsFoundingIdWithTheNextLevel() {
-    try (CapturedLog log = new CapturedLog()) {
-      cluster.beginWithoutFoundingId();
-      assertThat(level()).isZero();
-      assertThat(log.text())
-          .contains(
-              "runs at feature level 0",
-              "automatic replacement of lost state",
-              "raiseFeatureLevel()");
-    }
-    assertThat(SleepingCluster.gauge(cluster.follower(), "groups_below_feature_level"))
-        .isEqualTo(1);
-    assertThat(cluster.leader().status().membership().founding().isNone()).isTrue();
-
-    raise().join();
-    cluster.tick(3);
-    var founding = cluster.leader().status().membership().founding();
-    assertThat(founding.index()).isEqualTo(cluster.leader().status().hardState().commit());
-    assertThat(cluster.follower().status().membership().founding()).isEqualTo(founding);
-    assertThat(SleepingCluster.gauge(cluster.follower(), "groups_below_feature_level")).isZero();
   }
 
   @Test
@@ -175,26 +105,12 @@ class FeatureLevelRaiseTest {
     long id = cluster.follower().id;
     cluster.crash(id);
     assertThat(OutcomeTest.failure(raise())).hasMessageContaining(id + " is not reachable");
-    restart(id, 0);
-    assertThat(OutcomeTest.failure(raise())).hasMessageContaining(id + " supports level 0");
-    restart(id, Handshake.UNKNOWN_FEATURE_LEVEL);
-    assertThat(OutcomeTest.failure(raise())).hasMessageContaining("reports no level");
-    assertThat(level()).isZero();
+    restart(id, PREVIOUS);
+    assertThat(OutcomeTest.failure(raise())).hasMessageContaining(id + " supports level 8");
+    assertThat(level()).isEqualTo(PREVIOUS);
     CompletableFuture<Membership> onFollower = cluster.follower().node().raiseFeatureLevel();
     cluster.settle();
     assertThat(OutcomeTest.refusal(onFollower)).isEqualTo(Reason.NOT_LEADER);
-  }
-
-  @Test
-  void anOlderReleaseIsRefusedAfterTheRaiseAndAnUnknownOneIsNot() {
-    assertThat(level()).isEqualTo(NEWEST);
-    long id = cluster.follower().id;
-    for (int reported : List.of(0, Handshake.UNKNOWN_FEATURE_LEVEL)) {
-      restart(id, reported);
-      cluster.tick(30);
-      assertThat(cluster.leader().status().progress())
-          .anyMatch(peer -> peer.id() == id && peer.active() == (reported != 0));
-    }
   }
 
   @Test
@@ -203,12 +119,87 @@ class FeatureLevelRaiseTest {
     TestMember leader = cluster.leader();
     TestMember joiner = cluster.join(4);
     joiner.turn();
-    joiner.transport.reportFeatureLevel(0);
+    joiner.transport.reportFeatureLevel(PREVIOUS);
     joiner.transport.connectTo(leader.id);
     CompletableFuture<Membership> added =
         leader.node().changeMembership(MembershipChange.none().addLearner(Member.of(4, "m4")));
     cluster.settle();
-    assertThat(OutcomeTest.failure(added)).hasMessageContaining("4 supports feature level 0");
+    assertThat(OutcomeTest.failure(added)).hasMessageContaining("4 supports feature level 8");
+  }
+
+  @Test
+  void aRaiseToANamedLevelNeverLowersIt() {
+    foundWithOldRelease();
+    upgradeAll();
+    RaftNode<?> leader = cluster.leader().node();
+    for (int wanted : new int[] {PREVIOUS, 1}) {
+      CompletableFuture<Membership> raised = leader.raiseFeatureLevelTo(wanted);
+      cluster.tickUntilDone(raised);
+      assertThat(raised.join().featureLevel()).isEqualTo(PREVIOUS);
+    }
+    for (int invalid : new int[] {0, NEWEST + 1}) {
+      assertThatThrownBy(() -> leader.raiseFeatureLevelTo(invalid))
+          .isInstanceOf(IllegalArgumentException.class)
+          .hasMessageContainingAll("1 to " + NEWEST, "is " + invalid);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 3, 7})
+  void aMajorityLiftsAnOldGroupToThePreviousLevelAndNoFurther(int old) {
+    cluster.restartAllWith(old);
+    assertThat(level()).isEqualTo(old);
+    cluster.restartAllWith(NEWEST);
+    cluster.crash(3);
+    assertThat(level()).isEqualTo(PREVIOUS);
+  }
+
+  @Test
+  void anOldGroupGetsItsFoundingIdAfterTheLift() {
+    cluster.beginWithoutFoundingId();
+    assertThat(level()).isEqualTo(PREVIOUS);
+    var founding = cluster.leader().status().membership().founding();
+    assertThat(founding.isNone()).isFalse();
+    assertThat(cluster.follower().status().membership().founding()).isEqualTo(founding);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "7, 'it supports feature level 7, and this release needs 8. Upgrade all members to preview 14'",
+    "-1, make the transport carry Handshake.featureLevel"
+  })
+  void aPeerBelowThePreviousLevelIsRefusedWithTheRemedy(int reported, String message) {
+    foundWithOldRelease();
+    upgradeAll();
+    long id = cluster.follower().id;
+    try (CapturedLog log = new CapturedLog()) {
+      restart(id, reported);
+      cluster.tick(30);
+      assertThat(log.text()).contains(message);
+    }
+    assertThat(cluster.leader().status().progress())
+        .anyMatch(peer -> peer.id() == id && !peer.active());
+  }
+
+  @Test
+  void aTransportOrLogThatLacksWhatTheLowestLevelNeedsIsRefusedByName() {
+    MemoryTransport withoutQueries = cluster.network.transport("m9");
+    withoutQueries.carriesQueries = false;
+    RaftHost.Builder builder = RaftHost.manualBuilder(() -> 0).storage(TestCluster.disk(9, 9));
+    assertThatThrownBy(() -> builder.transport(withoutQueries).build())
+        .hasMessageContainingAll("MemoryTransport", "MemberQuery", "carriesMemberQueries()");
+
+    LogEngine withoutState =
+        (LogEngine)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {LogEngine.class},
+                (proxy, method, arguments) ->
+                    method.isDefault()
+                        ? InvocationHandler.invokeDefault(proxy, method, arguments)
+                        : method.invoke(TestCluster.disk(9, 9), arguments));
+    builder.transport(cluster.network.transport("m9")).storage(withoutState);
+    assertThatThrownBy(builder::build).hasMessageContaining("implement directoryState()");
   }
 
   @Test

@@ -327,15 +327,4 @@ class ForwardedChangeTest {
     }
     assertRefused(change(follower, large), Reason.TOO_LARGE, "at most 262144");
   }
-
-  @Test
-  void belowFeatureLevelOneItIsRefusedWithTheRemedy() {
-    TestCluster old = TestCluster.ofThree();
-    old.all().forEach(member -> member.transport.reportFeatureLevel(0));
-    use(old);
-    assertThat(leader.status().membership().featureLevel()).isZero();
-    assertRefused(change(follower, ADD), Reason.INVALID_CHANGE, "call raiseFeatureLevel");
-    assertRefused(change(leader, ADD), Reason.INVALID_CHANGE, "needs feature level 1");
-    assertThat(isAdded()).isFalse();
-  }
 }

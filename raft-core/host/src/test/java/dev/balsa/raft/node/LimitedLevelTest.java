@@ -32,14 +32,14 @@ class LimitedLevelTest {
   @ValueSource(ints = {1, 3})
   void holdsItsGroupAtTheLimitAndCannotReturnAfterTheRaise(int size) {
     cluster = new TestCluster(size, 1, options -> {});
-    restartWith(3);
-    assertThat(OutcomeTest.failure(raise())).hasMessageContaining("member 1 supports level 3");
+    restartWith(8);
+    assertThat(OutcomeTest.failure(raise())).hasMessageContaining("member 1 supports level 8");
 
     restartWith(RaftHost.supportedFeatureLevel());
-    assertThat(cluster.leader().status().membership().featureLevel()).isEqualTo(3);
+    assertThat(cluster.leader().status().membership().featureLevel()).isEqualTo(8);
     assertThat(raise().join().featureLevel()).isEqualTo(RaftHost.supportedFeatureLevel());
 
-    assertThatThrownBy(() -> restartWith(3)).hasMessageContaining("supports level 3");
+    assertThatThrownBy(() -> restartWith(8)).hasMessageContaining("supports level 8");
   }
 
   @Test

@@ -464,7 +464,7 @@ class LostStateTest {
   @Test
   void atLevelZeroAnEmptiedMemberStopsAtEveryStartAndSaysWhy() throws IOException {
     cluster = new TestCluster(3, 1, options -> options.repair(true));
-    cluster.all().forEach(member -> member.transport.reportFeatureLevel(0));
+    cluster.restartAllWith(0);
     cluster.tick(40);
     TestMember lost = cluster.follower();
     assertThat(lost.status().membership().featureLevel()).isZero();
@@ -476,32 +476,6 @@ class LostStateTest {
           .matches(refusal -> !refusal.isRepairedByRestart());
     }
     assertThat(lost.disk.directoryState().isRepairable()).isFalse();
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void peersAtLevelZeroGetNoReplacementMessage(boolean isFormerGroup) throws IOException {
-    cluster = new TestCluster(3, 1, options -> options.repair(true));
-    cluster.foundByMajority();
-    // Nothing has been delivered yet, so the group is new and binds no member.
-    TestMember replaced = cluster.member(3);
-    replaced.foundsByMajority = false;
-    empty(replaced);
-    replaced.disk.store(DirectoryState.NEW.replacing(List.of(isFormerGroup ? 1L : 2L)));
-    List<Message> sent = new ArrayList<>();
-    cluster.network.intercept(
-        (message, delivery) -> {
-          sent.add(message);
-          delivery.run();
-        });
-    cluster.member(1).transport.reportFeatureLevel(0);
-    cluster.member(2).transport.reportFeatureLevel(0);
-    cluster.start(3);
-    cluster.tick(150);
-    assertThat(sent).isNotEmpty().noneMatch(Replacement.class::isInstance);
-    assertThat(replaced.host.repairs())
-        .singleElement()
-        .satisfies(repair -> assertThat(repair.description()).contains("needs feature level 1"));
   }
 
   @Test

@@ -24,7 +24,7 @@ final class OperatedCluster {
   /** With repair, and founded at this feature level. */
   OperatedCluster(int groups, int featureLevel) {
     cluster = new TestCluster(3, groups, options -> options.repair(true));
-    cluster.all().forEach(member -> member.transport.reportFeatureLevel(featureLevel));
+    cluster.restartAllWith(featureLevel);
     cluster.tick(40);
     cluster.all().forEach(member -> restart(member.id));
     write("a");

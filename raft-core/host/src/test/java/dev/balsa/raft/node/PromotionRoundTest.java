@@ -119,16 +119,4 @@ class PromotionRoundTest {
     single.tickUntilDone(added);
     assertThat(added.join().isVoter(2)).isTrue();
   }
-
-  @Test
-  void learnerIsPromotedOverATransportWithoutMemberQueries() {
-    addLearner(Member.of(4, "m4"));
-    cluster.all().forEach(member -> member.transport.carriesQueries = false);
-    cluster.network.intercept(
-        (message, delivery) -> {
-          assertThat(message).isNotInstanceOf(MemberQuery.class);
-          delivery.run();
-        });
-    assertThat(promote()).isCompleted();
-  }
 }

@@ -450,23 +450,4 @@ class RuntimeGroupsTest {
     assertThat(calls).allMatch(CompletableFuture::isDone);
     assertThat(failureOf(member.host.deleteGroup(2))).hasMessageContaining("STOPPED");
   }
-
-  @Test
-  void deletionWaitsForFeatureLevelOneWhileARollbackIsPossible() throws IOException {
-    TestMember member = cluster.member(1);
-    cluster.crash(1);
-    member.disk = TestCluster.disk(1, 100);
-    Membership levelZero = Membership.bootstrap(List.of(Member.of(1, "m1").bound(100)));
-    member.disk.bootstrap(1, SnapshotMetadata.bootstrap(levelZero));
-    cluster.crash(2);
-    cluster.crash(3);
-    cluster.start(1);
-    cluster.leader();
-    assertThat(failureOf(member.host.forceDeleteGroup(1)))
-        .hasMessageContaining("raiseFeatureLevel");
-    await(member.node().raiseFeatureLevel());
-    await(member.host.forceDeleteGroup(1));
-    assertThat(member.host.runningGroups()).isEmpty();
-    assertThat(member.host.terminated()).isNotDone();
-  }
 }

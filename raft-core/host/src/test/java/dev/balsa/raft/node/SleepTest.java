@@ -401,13 +401,6 @@ class SleepTest {
   }
 
   @Test
-  void nothingSleepsAtFeatureLevelZero() {
-    cluster = new TestCluster(3, 2, options -> {});
-    cluster.all().forEach(member -> member.transport.reportFeatureLevel(0));
-    assertNoSleepMessages();
-  }
-
-  @Test
   void nothingSleepsOnATransportThatDoesNotOptIn() {
     cluster = new TestCluster(3, 2, options -> {});
     cluster.network.refuseSleepMessages();

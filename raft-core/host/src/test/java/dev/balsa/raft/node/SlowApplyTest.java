@@ -29,11 +29,8 @@ class SlowApplyTest {
     third = cluster.other(leader, slow);
   }
 
-  private void startWithPreferredMember(int featureLevel) {
-    TestCluster started = TestCluster.ofThree();
-    started.all().forEach(member -> member.transport.reportFeatureLevel(featureLevel));
-    start(started);
-    assertThat(leader.status().membership().featureLevel()).isEqualTo(featureLevel);
+  private void startWithPreferredMember() {
+    start(TestCluster.ofThree());
     cluster.crash(slow.id);
     await(leader.node().changeMembership(CHANGE.setPriority(slow.id, 1)));
     write(leader);
@@ -54,24 +51,22 @@ class SlowApplyTest {
     return SleepingCluster.gauge(member, "groups_apply_stalled");
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {2, 3})
-  void preferredMemberLeadsOnlyAfterItsReplay(int featureLevel) {
-    startWithPreferredMember(featureLevel);
+  @Test
+  void preferredMemberLeadsOnlyAfterItsReplay() {
+    startWithPreferredMember();
     long term = leader.node().readyTerm();
     for (int i = 0; i < 100; i++) {
       cluster.tick(1);
       assertThat(leader.node().readyTerm()).isEqualTo(term);
-      assertThat(featureLevel < 3 || leader.status().transferee() == 0).isTrue();
+      assertThat(leader.status().transferee()).isZero();
     }
     slow.held.clear();
     cluster.tickUntil(() -> slow.node().readyTerm() > term);
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {2, 3})
-  void replayingMemberThatWinsAnElectionPassesLeadershipOn(int featureLevel) {
-    startWithPreferredMember(featureLevel);
+  @Test
+  void replayingMemberThatWinsAnElectionPassesLeadershipOn() {
+    startWithPreferredMember();
     cluster.tick(8);
     cluster.crash(leader.id);
     assertThat(cluster.leader()).isSameAs(slow);
@@ -84,7 +79,7 @@ class SlowApplyTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void transferWithoutATargetSkipsAMemberThatHasJustRestarted(boolean closes) {
-    startWithPreferredMember(3);
+    startWithPreferredMember();
     cluster.tick(3);
     if (closes) {
       leader.host.shutdown();

@@ -212,6 +212,15 @@ public final class TestCluster {
     return other(leader());
   }
 
+  /** Restarts all members as a release that supports no higher feature level. */
+  void restartAllWith(int maxFeatureLevel) {
+    all().forEach(member -> crash(member.id));
+    for (TestMember member : all()) {
+      member.maxFeatureLevel = maxFeatureLevel;
+      start(member.id);
+    }
+  }
+
   /** Restarts every member with the log that a version without founding ids begins with. */
   void beginWithoutFoundingId() {
     for (TestMember member : all()) {

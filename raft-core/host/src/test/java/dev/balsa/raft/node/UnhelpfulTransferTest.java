@@ -23,15 +23,9 @@ class UnhelpfulTransferTest {
   private int now;
 
   private void start(int size) {
-    start(size, RaftHost.supportedFeatureLevel());
-  }
-
-  private void start(int size, int level) {
     cluster = new TestCluster(size, 1, options -> {});
-    cluster.all().forEach(member -> member.transport.reportFeatureLevel(level));
     cluster.tick(60);
     leader = cluster.leader();
-    assertThat(leader.status().membership().featureLevel()).isEqualTo(level);
     other = cluster.other(leader);
   }
 
@@ -96,30 +90,9 @@ class UnhelpfulTransferTest {
     assertThat(run(65)).as("a later hung leader leaves as soon as ever").isOne();
   }
 
-  @ParameterizedTest
-  @Tag("slow")
-  @CsvSource({"3,400,3", "5,200,0"})
-  void withoutNoticesAStallIsWaitedOutAfterOneRound(int size, int stallTicks, int level) {
-    start(size, level);
-    stallWhenReady(member -> true, stallTicks);
-    leader.node().transferLeadership(other.id);
-    assertThat(run(900)).isEqualTo(size + 1);
-    assertThat(cluster.leader().held).isEmpty();
-  }
-
   @Test
-  void withoutProbesAPreferredMemberThatIsCutOffIsRarelyTried() {
-    start(5, 3);
-    prefer(leader, 1);
-    cutAllBut(other, leader, true);
-    prefer(other, 2);
-    assertThat(run(600)).as("two tries of up to three terms").isBetween(2L, 6L);
-  }
-
-  @ParameterizedTest
-  @ValueSource(ints = {3, 4})
-  void aPreferredLeaderWithAFullDiskFindsASuccessorThatCanWin(int level) {
-    start(5, level);
+  void aPreferredLeaderWithAFullDiskFindsASuccessorThatCanWin() {
+    start(5);
     prefer(leader, 1);
     cutAllBut(other, leader, true);
     leader.disk.fillUp();

@@ -146,7 +146,7 @@ public interface Codec<T> {
    *
    * <p>Subtypes and enum constants are stored by simple name, components by position. So you may
    * add and reorder subtypes and constants, rename components, and append components that are
-   * marked {@link Since}. From feature level 3, a member with any other change stops itself.
+   * marked {@link Since}. A member with any other change stops itself.
    *
    * <p>Shapes over 256 KiB or {@code maxCommandBytes} are not checked, nor is a codec that wraps a
    * derived one. So to remove a subtype that nothing stored contains any more, first deploy {@code

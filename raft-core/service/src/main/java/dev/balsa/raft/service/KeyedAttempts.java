@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import static dev.balsa.raft.model.GatedFeature.ORDERED_SESSIONS;
 
 import dev.balsa.raft.load.Origin;
 import dev.balsa.raft.model.Membership;

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The change to a machine's schema or state that belongs to an application version. Every member
  * runs it at the log index of the raise to that version, while commands wait. Return it from {@link
- * Versioned#migrations}. It needs feature level 4. Immutable.
+ * Versioned#migrations}. Immutable.
  */
 @NullMarked
 public final class Migration {

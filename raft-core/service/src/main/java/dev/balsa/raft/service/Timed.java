@@ -8,7 +8,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Gives a {@link TypedMachine} the replicated time, which is the same on every member and at every
- * replay. The group needs feature level 2, and refuses commands below it.
+ * replay.
  *
  * <p>A new leader polls the members' clocks before its first command, which costs a round trip, and
  * then every 10 s while there are commands or deadlines. In a new cluster, commands are refused

@@ -184,8 +184,7 @@ public final class TypedClient<C, R> {
 
   /**
    * A view of this client for one caller of a service. The sessions that it opens and the keys that
-   * it adds count toward the owner's share of the table. Below feature level 3 nothing is counted,
-   * and the session calls of a {@linkplain Session.Owner#isBound bound} owner are refused.
+   * it adds count toward the owner's share of the table.
    */
   public TypedClient<C, R> onBehalfOf(Session.Owner caller) {
     return new TypedClient<>(

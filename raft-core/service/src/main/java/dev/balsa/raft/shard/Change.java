@@ -58,19 +58,19 @@ sealed interface Change {
   record Blocked(long shard, long operation, ShardInfo.Phase phase, String problem)
       implements Report {}
 
-  /** Turns off the automatic growth to three voters. Needs feature level 3. */
+  /** Turns off the automatic growth to three voters. */
   record PinVoters() implements Change {}
 
-  /** A shard has refused the catalog's application version. Needs feature level 4. */
+  /** A shard has refused the catalog's application version. */
   record RaiseRefused(long shard, RaiseRefusals.Entry refusal) implements Change {}
 
-  /** Lets the shards that have refused try again. Needs feature level 4. */
+  /** Lets the shards that have refused try again. */
   record RepeatRaise() implements Change {}
 
-  /** The operator wants this many voters in a recovered group. Needs feature level 4. */
+  /** The operator wants this many voters in a recovered group. */
   record ChooseSize(long group, int voters) implements Change {}
 
-  /** A command that uses a shard's {@link Inventory}. Needs feature level 3. */
+  /** A command that uses a shard's {@link Inventory}. */
   sealed interface OfInventory extends Change {
     long shard();
   }
@@ -106,7 +106,7 @@ sealed interface Change {
 
   /**
    * As {@link Restore}, but the shard may be deleted or have data. Its other hosts stop their
-   * replicas until {@code host} serves the restored one. Needs feature level 4.
+   * replicas until {@code host} serves the restored one.
    */
   record Replace(
       long shard,
@@ -117,7 +117,7 @@ sealed interface Change {
       long host)
       implements OfInventory {}
 
-  /** A host has stopped its replica for this {@link Replace}. Needs feature level 4. */
+  /** A host has stopped its replica for this {@link Replace}. */
   record Stopped(long shard, long operation, long host) implements OfInventory {}
 
   record SetEmpty(long shard, long host, boolean isEmpty) implements OfInventory {}

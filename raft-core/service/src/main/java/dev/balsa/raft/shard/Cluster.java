@@ -93,7 +93,7 @@ record Cluster(
                     && !catalog.inventory(shard).isKeptOn(id));
   }
 
-  /** Whether the commands of feature level 3 may be proposed. */
+  /** Whether the commands of the inventory may be proposed; an old catalog is lifted first. */
   boolean keepsInventory() {
     return !catalog.inventories.isEmpty() || SHARD_INVENTORIES.isOn(wantedLevel());
   }

@@ -167,7 +167,7 @@ final class ShardCopy {
     }
   }
 
-  /** The shard begins with one voter at feature level 3, which is no place for a write. */
+  /** The shard begins with one voter, which is no place for a write. */
   private void awaitVoters(Dispatcher.Task<Boolean> task, Founding founding, boolean hasCopied) {
     task.await(
         id,

@@ -433,13 +433,4 @@ class FollowerEvidenceTest {
     cluster.tick(40 * TIMEOUT);
     assertHealthy(0);
   }
-
-  private static HostReport asOlder(HostReport report) {
-    ReplicaReport replica = report.replicas.get(0);
-    PartialReport older = new PartialReport(report.host());
-    Map<Long, Boolean> members = Map.of(1L, true, 2L, true, 3L, true);
-    older.addReplica(
-        1, replica.level(), members, replica.last(), replica.applied(), true, 0, Map.of());
-    return older.build(report.connected);
-  }
 }

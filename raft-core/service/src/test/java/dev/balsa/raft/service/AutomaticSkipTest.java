@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.node.RaftHost;
 import static dev.balsa.raft.service.ReopenTest.plain;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -42,11 +43,10 @@ class AutomaticSkipTest {
         id ->
             isDurable
                 ? new Fragile.OnDisk(directory.resolve("db" + id), fixed.contains(id))
-                : new Fragile.InMemory(fixed.contains(id)),
-        4);
+                : new Fragile.InMemory(fixed.contains(id)));
   }
 
-  private void start(Function<Long, Total> machines, int level) {
+  private void start(Function<Long, Total> machines) {
     NodeListener listener =
         new NodeListener() {
           @Override
@@ -55,7 +55,7 @@ class AutomaticSkipTest {
           }
         };
     NodeOptions options = NodeOptions.builder().automaticSkipsPerMinute(3).build();
-    group = new Group(directory, machines, level, options, listener);
+    group = new Group(directory, machines, RaftHost.supportedFeatureLevel(), options, listener);
     group.await(group.clientOf(group.leader()).propose(5L));
   }
 
@@ -180,8 +180,7 @@ class AutomaticSkipTest {
               protected Long apply(Long amount, long index) {
                 return super.apply(amount == 10 && runs++ > 0 ? -10 : amount, index);
               }
-            },
-        4);
+            });
 
     propose(10, -3);
 
@@ -241,7 +240,7 @@ class AutomaticSkipTest {
 
   @Test
   void failedTimerHalts() {
-    start(id -> new Fragile.WithTimer(), 4);
+    start(id -> new Fragile.WithTimer());
     propose(2, 1);
     assertHalted();
   }
@@ -268,8 +267,7 @@ class AutomaticSkipTest {
                 }
                 return super.apply(amount, index);
               }
-            },
-        4);
+            });
     propose(10);
     assertHalted();
   }
@@ -278,13 +276,6 @@ class AutomaticSkipTest {
   void databaseThatCannotBeReopenedHalts() {
     start(true);
     ((Fragile.OnDisk) group.machines.get(3L)).canReopen = false;
-    propose(-3);
-    assertHalted();
-  }
-
-  @Test
-  void groupBelowLevelFourHalts() {
-    start(id -> new Fragile.InMemory(false), 3);
     propose(-3);
     assertHalted();
   }

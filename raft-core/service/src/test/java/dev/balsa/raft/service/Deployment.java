@@ -54,7 +54,6 @@ final class Deployment {
     final Codec<Object> commands;
     final List<Integer> levels = new ArrayList<>();
     private final Release release;
-    private boolean usesLevel;
     private final Function<Service, List<Migration>> migrations;
 
     Service(Release release) {
@@ -90,11 +89,6 @@ final class Deployment {
     protected void restoreState(String state) {}
 
     @Override
-    protected boolean usesFeatureLevel() {
-      return usesLevel;
-    }
-
-    @Override
     protected List<Long> schemaFingerprints() {
       return release.schema();
     }
@@ -119,7 +113,6 @@ final class Deployment {
   private final Queue<Map.Entry<Long, Runnable>> delayed = new ArrayDeque<>();
   int level = RaftHost.supportedFeatureLevel();
   long millis;
-  boolean usesLevel;
 
   /** Those of the machines that start from now on. */
   Function<Service, List<Migration>> migrations = service -> List.of();
@@ -144,11 +137,9 @@ final class Deployment {
   /** Also starts group 2, without which group 1 would never sleep. */
   void start(long id, Release release, boolean hasService) {
     transports.put(id, network.transport("m" + id));
-    if (level < RaftHost.supportedFeatureLevel()) {
-      transports.get(id).reportFeatureLevel(level);
-    }
     RaftHost host =
         RaftHost.manualBuilder(() -> millis * 1_000_000)
+            .maxFeatureLevel(level)
             .storage(disks.computeIfAbsent(id, any -> TestCluster.disk(id, 100 * id)))
             .transport(transports.get(id))
             .options(
@@ -161,7 +152,6 @@ final class Deployment {
       host.group(2, new Total.InMemory(), FOUNDERS);
       if (hasService) {
         machines.put(id, new Service(release, migrations));
-        machines.get(id).usesLevel = usesLevel;
         nodes.put(id, host.group(1, machines.get(id), FOUNDERS));
       }
       host.start();

@@ -83,13 +83,13 @@ class DerivedStateCheckTest {
 
   private Group group;
 
-  private void start(int level, Function<Long, Total> machines) {
-    group = new Group(null, machines, level);
+  private void start(Function<Long, Total> machines) {
+    group = new Group(null, machines);
     add(5);
   }
 
   private void start() {
-    start(5, id -> new Machine(DERIVED));
+    start(id -> new Machine(DERIVED));
   }
 
   private void add(long amount) {
@@ -165,7 +165,7 @@ class DerivedStateCheckTest {
         return new State(total(), values, added);
       }
     }
-    start(5, id -> new Persistent());
+    start(id -> new Persistent());
     machine(1).values = TreePMap.singleton("a", 1L).plus("b", 2L);
     machine(2).values = OrderedPMap.singleton("b", 2L).plus("a", 1L);
     machine(3).values = HashTreePMap.from(machine(1).values);
@@ -181,15 +181,9 @@ class DerivedStateCheckTest {
   @Test
   void aMemberWithThePreviousFormatIsNotComparedAndRaisesNoWarning() {
     // With its own codec, a member answers in the format that the previous release has for all.
-    start(5, id -> new Machine(id == 3 ? Codec.of(DERIVED::write, DERIVED::read) : DERIVED));
+    start(id -> new Machine(id == 3 ? Codec.of(DERIVED::write, DERIVED::read) : DERIVED));
     assertThat(check().members(Outcome.NOT_COMPARED)).containsExactly(3L);
     assertThat(warnings()).isZero();
-  }
-
-  @Test
-  void belowLevelFiveTheFormatStaysThePreviousOne() {
-    start(4, id -> new Machine(id == 3 ? Codec.of(DERIVED::write, DERIVED::read) : DERIVED));
-    assertThat(check().verdict()).isEqualTo(Verdict.EQUAL);
   }
 
   @Test
@@ -202,24 +196,15 @@ class DerivedStateCheckTest {
   }
 
   @Test
-  void belowLevelFiveOnlyTheSessionsAreCompared() {
-    start(4, id -> new Machine(DERIVED));
-    makeAllDiffer();
-    int views = machine(1).views;
-    assertThat(check().toString()).startsWith("EQUAL").contains("sessions only");
-    assertThat(machine(1).views).isEqualTo(views);
-  }
-
-  @Test
   void aCodecThatTheUserHasWrittenIsNotHashed() {
-    start(5, id -> new Machine(Codec.of(DERIVED::write, DERIVED::read)));
+    start(id -> new Machine(Codec.of(DERIVED::write, DERIVED::read)));
     makeAllDiffer();
     assertThat(check().toString()).startsWith("EQUAL").contains("sessions only");
   }
 
   @Test
   void checkedStaysBinding() {
-    start(5, id -> new Binding());
+    start(id -> new Binding());
     machine(3).values.put("edited", 1L);
     assertThat(check().oddMembers()).containsExactly(3L);
     assertThat(warnings()).isZero();
@@ -237,7 +222,7 @@ class DerivedStateCheckTest {
         return snapshot();
       }
     }
-    start(4, id -> new BySnapshot());
+    start(id -> new BySnapshot());
     for (long id = 1; id <= 3; id++) {
       machine(id).values.put(id == 1 ? "a" : "b", 0L);
       machine(id).values.put(id == 1 ? "b" : "a", 0L);

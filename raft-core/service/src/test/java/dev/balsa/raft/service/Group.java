@@ -74,7 +74,7 @@ final class Group {
     this(directory, factory, RaftHost.supportedFeatureLevel());
   }
 
-  /** A group whose founders report this feature level to each other. */
+  /** A group whose hosts support no higher feature level. */
   Group(Path directory, Function<Long, Total> factory, int level) {
     this(directory, factory, level, NodeOptions.builder().trailingEntries(0).build());
   }
@@ -112,11 +112,9 @@ final class Group {
 
   void start(long id) {
     transports.put(id, network.transport("m" + id));
-    if (level < RaftHost.supportedFeatureLevel()) {
-      transports.get(id).reportFeatureLevel(level);
-    }
     RaftHost.Builder builder =
         RaftHost.manualBuilder(clockOf(id))
+            .maxFeatureLevel(level)
             .storage(disks.get(id))
             .transport(transports.get(id))
             .options(options)

@@ -73,45 +73,6 @@ class GroupSettingsTest {
     assertThat(group.propose(group.leader(), "a")).isEqualTo("true [7]");
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {0, 1, 2, 3})
-  void aStrictFoundingServesWithAFounderOfAnOlderLevel(int level) {
-    Deployment group = new Deployment();
-    group.start(2, STRICT);
-    group.start(3, STRICT);
-    group.level = level;
-    group.start(1, STRICT);
-    // Member 1 only reports the older level, and would not apply it as the leader.
-    assertThat(group.leader()).isNotEqualTo(1);
-    assertThat(group.propose(group.leader(), "a")).isEqualTo(level < 3 ? "false []" : "true [7]");
-  }
-
-  @Test
-  void aStrictFoundingTakesNoCommandWhileAFounderThatItHasLostLeavesItsLevelOpen() {
-    Deployment group = withoutAFounder();
-    var early = group.client(group.leader()).propose("a");
-    group.run(30_000);
-    assertThat(early).isCompletedExceptionally();
-
-    group.start(3, STRICT);
-    assertThat(group.propose(group.leader(), "b")).isEqualTo("true [7]");
-  }
-
-  @Test
-  void belowLevelThreeNothingIsLoggedUntilTheRaise() {
-    Deployment group = new Deployment();
-    group.level = 2;
-    IDS.forEach(id -> group.start(id, STRICT));
-    assertThat(group.propose(1, "a")).isEqualTo("false []");
-    group.level = 3;
-    IDS.forEach(id -> group.deploy(id, STRICT));
-    assertThat(group.onEach(GroupSettings::of)).containsOnly(GroupSettings.NONE);
-    group.await(group.nodes.get(group.leader()).raiseFeatureLevelTo(3));
-    group.run(300);
-    assertThat(group.onEach(GroupSettings::of))
-        .containsOnly(new GroupSettings(true, false, List.of(7L)));
-  }
-
   @Test
   void rowsKeepAGroupOutsideStrictModeUntilTheLogCanKeepTheirConversions() {
     Deployment group = new Deployment();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.node.RaftHost;
 import static dev.balsa.raft.service.ReopenTest.plain;
 import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -49,11 +50,10 @@ class HaltTest {
         id ->
             isDurable
                 ? new Fragile.OnDisk(directory.resolve("db" + id), fixed.contains(id))
-                : new Fragile.InMemory(fixed.contains(id)),
-        3);
+                : new Fragile.InMemory(fixed.contains(id)));
   }
 
-  private void start(Function<Long, Total> machines, int level) {
+  private void start(Function<Long, Total> machines) {
     NodeListener listener =
         new NodeListener() {
           @Override
@@ -67,7 +67,7 @@ class HaltTest {
           }
         };
     NodeOptions options = NodeOptions.builder().strict(true).build();
-    group = new Group(directory, machines, level, options, listener);
+    group = new Group(directory, machines, RaftHost.supportedFeatureLevel(), options, listener);
     group.await(group.clientOf(group.leader()).propose(5L));
   }
 
@@ -75,10 +75,9 @@ class HaltTest {
     return group.nodes.get(id);
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {2, 3})
-  void controlCharactersOfAFailureAreEscapedInTheLog(int level) {
-    start(id -> new Fragile.InMemory(false), level);
+  @Test
+  void controlCharactersOfAFailureAreEscapedInTheLog() {
+    start(id -> new Fragile.InMemory(false));
     try (CapturedLog log = new CapturedLog()) {
       propose(-1);
       group.runUntil(() -> events.contains("failed"));
@@ -257,7 +256,7 @@ class HaltTest {
 
   @Test
   void skippedTimerWaitsSoThatACommandCanRemoveIt() {
-    start(id -> new Fragile.WithTimer(), 3);
+    start(id -> new Fragile.WithTimer());
     propose(2);
 
     assertThat(halted(1).command()).contains("onTime");
@@ -434,16 +433,6 @@ class HaltTest {
     assertThat(group.failureOf(leader.terminated()))
         .hasMessageContaining("supports only version 1");
     assertThat(group.nodes.values()).allMatch(node -> node.haltedEntry().isEmpty());
-  }
-
-  @Test
-  void groupBelowLevelThreeFails() {
-    start(id -> new Fragile.InMemory(false), 2);
-    RaftNode<Applied<Long>> leader = node(group.leader());
-    propose(-3);
-
-    assertThat(group.failureOf(leader.terminated())).hasMessageContaining("amount -3");
-    assertThat(leader.haltedEntry()).isEmpty();
   }
 
   @Test

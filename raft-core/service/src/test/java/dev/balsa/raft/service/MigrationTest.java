@@ -126,18 +126,6 @@ class MigrationTest {
   }
 
   @Test
-  void belowLevelFourARaiseWithAMigrationIsRefused() {
-    group.level = 3;
-    startOldGroup();
-    useMigrations(3);
-    deploy(FIRST.version(3));
-
-    group.await(raise(2));
-    assertThat(group.failureOf(raise(3))).hasMessageContaining("needs feature level 4");
-    assertApplied(new Old());
-  }
-
-  @Test
   void aStartIsRefusedWithAMigrationThatTheGroupHasPassed() {
     startOldGroup();
     deploy(SECOND);

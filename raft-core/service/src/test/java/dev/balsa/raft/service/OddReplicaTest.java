@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.node.RaftHost;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.message.RepairRequest;
@@ -125,7 +126,7 @@ class OddReplicaTest {
   @Test
   void oddLearnerIsNoSpare() {
     NodeOptions options = NodeOptions.builder().replaceAfter(Duration.ofSeconds(3)).build();
-    group = new Group(null, InMemory::new, 4, options);
+    group = new Group(null, InMemory::new, RaftHost.supportedFeatureLevel(), options);
     lead(2);
     group.addLearner(4);
     add(100);
@@ -143,7 +144,7 @@ class OddReplicaTest {
   void haltedLeaderReplacesNoVoter() {
     NodeOptions options =
         NodeOptions.builder().strict(true).replaceAfter(Duration.ofSeconds(3)).build();
-    group = new Group(null, id -> new Fragile.InMemory(id == 4), 4, options);
+    group = new Group(null, id -> new Fragile.InMemory(id == 4), RaftHost.supportedFeatureLevel(), options);
     lead(2);
     group.addLearner(4);
     add(1);

@@ -269,14 +269,4 @@ class OrderedSessionTest {
     assertThat(openSessions()).isZero();
     group.await(session.close());
   }
-
-  @Test
-  void isRefusedBelowFeatureLevelFive() {
-    group = new Group(null, id -> new Total.InMemory(), 4);
-    var failure = (RaftException) group.failureOf(group.clientOf(1).openOrderedSession());
-
-    assertThat(failure).hasMessageContainingAll("feature level 5", "level 4", "raiseFeatureLevel");
-    assertThat(failure.isRetryable()).isFalse();
-    assertThat(openSessions()).isZero();
-  }
 }

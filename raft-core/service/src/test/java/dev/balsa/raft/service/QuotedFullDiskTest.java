@@ -26,16 +26,11 @@ class QuotedFullDiskTest {
 
   @BeforeEach
   void start() {
-    start(RaftHost.supportedFeatureLevel());
-  }
-
-  private void start(int level) {
-    Path root = directory.resolve("level" + level);
     group =
         new Group(
-            root,
-            id -> new Fragile.OnDisk(root.resolve("db" + id), false),
-            level,
+            directory,
+            id -> new Fragile.OnDisk(directory.resolve("db" + id), false),
+RaftHost.supportedFeatureLevel(),
             NodeOptions.builder().strict(true).build());
     add(5);
     group.assertTotal(5);
@@ -108,14 +103,6 @@ class QuotedFullDiskTest {
     group.assertTotal(6);
     machine.applyFailure = quote;
     machine.context.reportFailure(Fragile.OnDisk.full()); // loses the entry, which is not flushed
-    assertRetriesAndResumes();
-  }
-
-  @Test
-  void aGroupThatCannotSkipRetriesInsteadOfFailing() {
-    start(2);
-    machine.applyFailure = quote;
-    add(1);
     assertRetriesAndResumes();
   }
 }

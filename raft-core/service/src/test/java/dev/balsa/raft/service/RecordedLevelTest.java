@@ -14,12 +14,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RecordedLevelTest {
   private static final Release PLAIN = Release.of(String.class);
   private static final int NEWEST = RaftHost.supportedFeatureLevel();
+  private static final int LOWEST = 8;
 
   private final Deployment group = new Deployment();
-
-  RecordedLevelTest() {
-    group.usesLevel = true;
-  }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
@@ -33,46 +30,22 @@ class RecordedLevelTest {
   @ParameterizedTest
   @ValueSource(ints = {0, 1})
   void theFirstCommandAfterTheRaiseSeesItAlsoOnReplay(int offsetFromLeader) {
-    upgradeFromLevelThree();
+    upgradeFrom(LOWEST);
     long leader = group.leader();
     group.slowDown(100);
     var raise = group.nodes.get(leader).raiseFeatureLevel();
     group.runUntil(() -> group.nodes.get(leader).status().membership().featureLevel() == NEWEST);
     group.propose((leader + offsetFromLeader - 1) % 3 + 1, "after");
     group.await(raise);
-    assertLevelsOfCommands(0, NEWEST);
+    assertLevelsOfCommands(LOWEST, NEWEST);
 
     IDS.forEach(id -> group.deploy(id, PLAIN));
-    assertLevelsOfCommands(0, NEWEST);
-  }
-
-  @Test
-  void aGroupAtLevelFourRecordsItAndThenEachRaise() {
-    upgradeFromLevelThree();
-    group.await(group.nodes.get(group.leader()).raiseFeatureLevelTo(4));
-    group.propose(1, "at four");
-    group.await(group.nodes.get(group.leader()).raiseFeatureLevel());
-    group.propose(1, "at the newest");
-    assertLevelsOfCommands(0, 4, NEWEST);
-
-    IDS.forEach(id -> group.deploy(id, PLAIN));
-    assertLevelsOfCommands(0, 4, NEWEST);
-  }
-
-  @Test
-  void aMachineThatDoesNotAskForTheLevelGetsItFromLevelSeven() {
-    group.usesLevel = false;
-    upgradeFromLevelThree();
-    for (int level : new int[] {6, 7}) {
-      group.await(group.nodes.get(group.leader()).raiseFeatureLevelTo(level));
-      group.propose(1, "at " + level);
-    }
-    assertLevelsOfCommands(0, 0, 7);
+    assertLevelsOfCommands(LOWEST, NEWEST);
   }
 
   @Test
   void anIdleGroupLogsTheLevelOnceAndItsSnapshotsKeepIt() {
-    upgradeFromLevelThree();
+    upgradeFrom(LOWEST);
     group.await(group.nodes.get(group.leader()).raiseFeatureLevel());
     group.run(1_000);
     long raised = group.nodes.get(1L).status().membership().id().index();
@@ -84,15 +57,34 @@ class RecordedLevelTest {
     assertThat(group.onEach(node -> GroupSettings.of(node).featureLevel())).containsOnly(NEWEST);
   }
 
-  private void upgradeFromLevelThree() {
-    group.level = 3;
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void oldCommandsKeepTheirLevelAndTheFirstNewOneSeesTheLowest(int offsetFromLeader) {
+    group.level = 0;
+    IDS.forEach(id -> group.start(id, PLAIN));
+    group.propose(1, "old");
+    IDS.forEach(group::crash);
+
+    group.level = NEWEST;
+    IDS.forEach(id -> group.start(id, PLAIN));
+    group.slowDown(100);
+    long leader = group.leader();
+    group.propose((leader + offsetFromLeader - 1) % 3 + 1, "new");
+    assertLevelsOfCommands(0, LOWEST);
+    assertThat(group.onEach(node -> node.status().membership().featureLevel())).containsOnly(LOWEST);
+
+    IDS.forEach(id -> group.deploy(id, PLAIN));
+    assertLevelsOfCommands(0, LOWEST);
+  }
+
+  private void upgradeFrom(int level) {
+    group.level = level;
     IDS.forEach(id -> group.start(id, PLAIN));
     group.run(5_000);
     group.level = NEWEST;
     IDS.forEach(id -> group.deploy(id, PLAIN));
     group.propose(1, "before");
     group.run(1_000);
-    assertThat(group.onEach(GroupSettings::of)).containsOnly(GroupSettings.NONE);
   }
 
   private void assertLevelsOfCommands(Integer... levels) {

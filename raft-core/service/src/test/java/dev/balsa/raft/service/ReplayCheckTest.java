@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.node.RaftHost;
 import static dev.balsa.raft.service.ReopenTest.plain;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -83,7 +84,7 @@ class ReplayCheckTest {
   }
 
   private void start(Function<Long, Total> machines) {
-    group = new Group(directory, machines, 4, NodeOptions.builder().strict(true).build());
+    group = new Group(directory, machines, RaftHost.supportedFeatureLevel(), NodeOptions.builder().strict(true).build());
   }
 
   private void startCached(boolean isShownInResult) {

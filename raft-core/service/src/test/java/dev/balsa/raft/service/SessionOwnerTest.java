@@ -136,41 +136,6 @@ class SessionOwnerTest {
     assertThat(restarting.snapshot()).isEqualTo(log.snapshot());
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {2, 3})
-  void ownersReachTheLogOnlyFromLevelThree(int level) {
-    Group group =
-        new Group(
-            directory,
-            id -> new Total.InMemory(),
-            level,
-            NodeOptions.builder().build(),
-            new NodeListener() {});
-    var client = group.clientOf(group.leader()).withRetryTime(Duration.ZERO);
-    group.await(client.changeLimits(SMALL));
-    var tiny = client.onBehalfOf(new Owner(1, 1, false));
-    group.await(tiny.proposeOnce("a", 1L));
-    group.await(tiny.openSession().handle((session, failure) -> 0));
-    boolean isLimited =
-        group.await(tiny.proposeOnce("b", 1L).handle((result, failure) -> failure != null));
-    assertThat(isLimited).isEqualTo(level == 3);
-    var gauges = group.nodes.get(group.leader()).metrics();
-    assertThat(gauge(gauges, "sessions_open")).isEqualTo(level == 3 ? 0 : 1);
-    assertThat(gauge(gauges, "session_table_bytes")).isEqualTo(level == 3 ? 235 : 349);
-    assertThat(gauge(gauges, "groups_session_table_full"))
-        .as("a full share")
-        .isEqualTo(level == 3 ? 1 : 0);
-    group.await(client.changeLimits(SMALL.withMaxBytes(100)));
-    assertThat(gauge(gauges, "groups_session_table_full")).isOne();
-    group.await(client.changeLimits(SMALL));
-    var bound = client.onBehalfOf(ALICE).openSession();
-    if (level == 3) {
-      assertThat(group.await(group.await(bound).propose(1L)).value()).isEqualTo(2);
-    } else {
-      assertThatThrownBy(bound::join).hasMessageContaining("need feature level 3");
-    }
-  }
-
   static long gauge(HostMetrics metrics, String name) {
     Map<String, Long> values = new HashMap<>();
     metrics.visit(

@@ -352,16 +352,6 @@ class StateCheckTest {
   }
 
   @Test
-  void belowFeatureLevelThreeNothingIsLogged() {
-    group = new Group(null, id -> new Total.InMemory(), 2);
-    long commit = group.lastCommit();
-    assertThat(group.failureOf(group.nodes.get(1L).checkState()))
-        .isInstanceOf(RefusedException.class)
-        .hasMessageContainingAll("feature level 3", "raiseFeatureLevel");
-    assertThat(group.lastCommit()).isEqualTo(commit);
-  }
-
-  @Test
   void thePeriodicCheckRunsAlthoughAllMembersRestartMoreOften() {
     start(options -> options.stateCheckInterval(Duration.ofSeconds(40)));
     edits.put(3L, 1L);

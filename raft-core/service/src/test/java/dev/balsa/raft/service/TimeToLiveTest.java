@@ -30,13 +30,11 @@ class TimeToLiveTest {
   private TypedClient<Long, Long> follower;
   private final List<Runnable> delayed = new ArrayList<>();
 
-  private void start(int level, boolean durable) {
+  private void start(boolean durable) {
     group =
         new Group(
             directory,
-            id -> durable ? new Total.Durable(directory.resolve("db" + id)) : new Total.InMemory(),
-            level);
-    assertThat(group.nodes.get(1L).status().membership().featureLevel()).isEqualTo(level);
+            id -> durable ? new Total.Durable(directory.resolve("db" + id)) : new Total.InMemory());
     leader = group.clientOf(group.leader());
     // A retry goes to the leader, which would drop a forward that a later one had overtaken.
     follower = group.clientOf(group.follower(), group.leader());
@@ -75,12 +73,9 @@ class TimeToLiveTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "1, false, false", "1, true, true", "1, false, true",
-    "2, false, false", "2, true, true", "2, false, true"
-  })
-  void loweringKeepsKeysAndSessionsForTheNewTime(int level, boolean durable, boolean restart) {
-    start(level, durable);
+  @CsvSource({"false, false", "true, true", "false, true"})
+  void loweringKeepsKeysAndSessionsForTheNewTime(boolean durable, boolean restart) {
+    start(durable);
     group.await(leader.proposeOnce("starts the clock", 0L));
     run(30); // a tick of 16 s is due at 31 s
     group.await(leader.proposeOnce("key", 1L));
@@ -101,10 +96,9 @@ class TimeToLiveTest {
         leader.proposeInSession(session, 2, 1, 1L), Reason.SESSION_EXPIRED, "idle");
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, 2})
-  void lastOfSeveralChangesDecides(int level) {
-    start(level, false);
+  @Test
+  void lastOfSeveralChangesDecides() {
+    start(false);
     group.await(leader.proposeOnce("starts the clock", 0L));
     run(30);
     group.await(leader.proposeOnce("key", 1L));
@@ -118,10 +112,9 @@ class TimeToLiveTest {
     assertThat(isKept("key")).isFalse();
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, 2})
-  void raisingKeepsExistingKeysForTheNewTime(int level) {
-    start(level, false);
+  @Test
+  void raisingKeepsExistingKeysForTheNewTime() {
+    start(false);
     timeToLive(4);
     group.await(leader.proposeOnce("key", 1L));
     run(3);
@@ -131,33 +124,8 @@ class TimeToLiveTest {
   }
 
   @Test
-  void belowLevelTwoOnlyTheOldFormatsAreWritten() throws IOException {
-    start(1, true);
-    List<Operation> forwarded = new ArrayList<>();
-    recordForwards(forwarded);
-    group.await(follower.changeLimits(SessionLimits.DEFAULT));
-    group.await(follower.proposeOnce("key", 1L));
-    assertThat(forwarded).hasExactlyElementsOfTypes(Operation.Limits.class, Operation.Retry.class);
-    assertThat(((Total.Durable) group.machines.get(group.follower())).committed.rows().get("00"))
-        .hasSize(2 * 61);
-  }
-
-  @Test
-  void memberThatHasMissedTheLevelCatchesUpBeforeItChangesLimits() {
-    start(2, false);
-    long lagging = group.follower();
-    List<Operation> forwarded = new ArrayList<>();
-    recordForwards(forwarded);
-    group.crash(lagging);
-    group.start(lagging);
-    assertThat(Operation.mayUse(group.nodes.get(lagging).status(), EXACT_EXPIRY)).isFalse();
-    group.await(follower.changeLimits(SessionLimits.DEFAULT));
-    assertThat(forwarded).hasExactlyElementsOfTypes(Operation.RestampingLimits.class);
-  }
-
-  @Test
   void limitsWithoutAQuorumAreRefused() {
-    start(1, false);
+    start(false);
     Group.IDS.forEach(group::isolate);
     assertThat(group.failureOf(follower.changeLimits(SessionLimits.DEFAULT)))
         .isInstanceOf(RefusedException.class);
@@ -178,9 +146,9 @@ class TimeToLiveTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"1, false", "1, true", "2, false", "2, true"})
-  void firstAttemptThatArrivesAfterItsRetryHasExpiredDoesNotRun(int level, boolean durable) {
-    start(level, durable);
+  @ValueSource(booleans = {false, true})
+  void firstAttemptThatArrivesAfterItsRetryHasExpiredDoesNotRun(boolean durable) {
+    start(durable);
     timeToLive(8);
     delayNextForward();
     assertThat(group.await(follower.proposeOnce("key", 1L)).value()).isEqualTo(1);
@@ -189,10 +157,9 @@ class TimeToLiveTest {
     group.assertTotal(1);
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, 2})
-  void callThatIsOvertakenByARepeatAndItsExpiryIsRejected(int level) {
-    start(level, false);
+  @Test
+  void callThatIsOvertakenByARepeatAndItsExpiryIsRejected() {
+    start(false);
     timeToLive(1);
     delayNextForward();
     CompletableFuture<?> call = follower.proposeOnce("key", 1L);
@@ -206,7 +173,7 @@ class TimeToLiveTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void repeatThatIsDelayedPastTheTimeToLiveDoesNotRun(boolean durable) {
-    start(2, durable);
+    start(durable);
     timeToLive(2);
     group.await(leader.proposeOnce("key", 1L));
     delayNextForward();
@@ -220,7 +187,7 @@ class TimeToLiveTest {
 
   @Test
   void retrySucceedsWhenOnlyAnotherKeyExpiresMeanwhile() {
-    start(2, false);
+    start(false);
     timeToLive(8);
     group.await(leader.proposeOnce("other", 0L));
     run(7);
@@ -231,7 +198,7 @@ class TimeToLiveTest {
 
   @Test
   void retryDoesNotRunAgainIfTheTimeToLiveIsRaisedAfterItsKeyHasExpired() {
-    start(2, false);
+    start(false);
     timeToLive(1);
     group.await(leader.proposeOnce("starts the clock", 0L));
     group.network.dropSilently(group.leader(), group.follower());
@@ -243,10 +210,9 @@ class TimeToLiveTest {
     group.assertTotal(1);
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, 2})
-  void memberThatWasDownWhileKeysExpiredServesANewKey(int level) {
-    start(level, false);
+  @Test
+  void memberThatWasDownWhileKeysExpiredServesANewKey() {
+    start(false);
     timeToLive(2);
     long lagging = group.follower();
     group.crash(lagging);
@@ -257,9 +223,8 @@ class TimeToLiveTest {
     assertThat(group.await(once.proposeOnce("key", 1L)).value()).isEqualTo(1);
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, 2})
-  void tableFromALongerLogServesNewKeys(int level) throws IOException {
+  @Test
+  void tableFromALongerLogServesNewKeys() throws IOException {
     Log old = new Log(new Total.InMemory());
     old.index = 1000;
     old.apply(new Operation.Keyed("old", Log.amount(0)));
@@ -267,7 +232,7 @@ class TimeToLiveTest {
     for (int i = 0; i < 9; i++) {
       old.apply(new Operation.Tick(i * interval, interval));
     }
-    start(level, false);
+    start(false);
     for (Total machine : group.machines.values()) {
       machine.restore(new ByteArrayInputStream(old.snapshot()));
     }
@@ -277,7 +242,7 @@ class TimeToLiveTest {
 
   @Test
   void callWithAnUnknownAttemptWaitsForCapacity() {
-    start(2, false);
+    start(false);
     long session = group.await(leader.openSession()).id();
     group.await(leader.changeLimits(SessionLimits.DEFAULT.withMaxBytes(1)));
     delayNextForward();
@@ -292,7 +257,7 @@ class TimeToLiveTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void repeatWhoseRetryOutlastsTheKeyEndsAsUnknown(boolean durable) {
-    start(2, durable);
+    start(durable);
     timeToLive(8);
     group.await(leader.proposeOnce("key", 1L));
     run(6);
@@ -305,7 +270,7 @@ class TimeToLiveTest {
 
   @Test
   void delayedRepeatDoesNotRunWhileAYoungerKeyRemains() {
-    start(2, false);
+    start(false);
     timeToLive(4);
     group.await(leader.proposeOnce("key", 1L));
     run(2.1);
@@ -317,31 +282,5 @@ class TimeToLiveTest {
     deliverDelayed();
     group.assertRejected(repeat, Reason.SESSION_EXPIRED, "timeToLive (4000 ms)");
     group.assertTotal(1);
-  }
-
-  @Test
-  void limitsWaitForAnUncommittedConfiguration() {
-    start(2, false);
-    group.network.intercept(
-        (message, delivery) -> {
-          if (!(message instanceof AppendEntries)) {
-            delivery.run();
-          }
-        });
-    var change =
-        group
-            .nodes
-            .get(group.leader())
-            .changeMembership(MembershipChange.none().setPriority(group.leader(), 1));
-    run(0.3);
-    assertThat(Operation.mayUse(group.nodes.get(group.leader()).status(), EXACT_EXPIRY)).isFalse();
-    CompletableFuture<?> limits = leader.changeLimits(SessionLimits.DEFAULT);
-    run(0.5);
-    assertThat(limits).isNotDone();
-
-    group.network.intercept((message, delivery) -> delivery.run());
-    group.await(change);
-    run(0.5);
-    assertThat(limits).isCompleted();
   }
 }

@@ -60,11 +60,9 @@ class UnencodableStateTest {
     IDS.forEach(id -> group.await(group.nodes.get(id).takeSnapshot()));
   }
 
-  /** Leaves a group at level 7 whose members support level 8, and whose snapshots have failed. */
+  /** Leaves a group at level 7 whose snapshots have failed. */
   private void cutAnEmojiAtLevelSeven(long snapshotEvery) {
     start(7, snapshotEvery);
-    group.level = RaftHost.supportedFeatureLevel();
-    group.restartAll();
     post(CUT_BY_APPLY);
     failSnapshots();
   }
@@ -76,7 +74,7 @@ class UnencodableStateTest {
   }
 
   @Test
-  void aRaiseEndsTheProblemOfACutEmojiAtOnce() {
+  void theLiftEndsTheProblemOfACutEmoji() {
     cutAnEmojiAtLevelSeven(AUTOMATIC);
     group.run(Duration.ofSeconds(30)); // the pause between retries grows
     Problem problem = onlyProblem();
@@ -87,20 +85,9 @@ class UnencodableStateTest {
         .map(Step::action)
         .containsExactly(Action.CORRECT_STATE, Action.SNAPSHOT);
 
-    group.await(group.leaderNode().raiseFeatureLevel());
+    group.level = RaftHost.supportedFeatureLevel();
+    group.restartAll();
     group.run(Duration.ofSeconds(1));
-    assertThat(group.problems()).isEmpty();
-    assertThat(group.nodes.values()).allMatch(node -> node.status().snapshotIndex() > 0);
-  }
-
-  @Test
-  void withoutAutomaticSnapshotsTheStepAfterTheRaiseIsASnapshot() {
-    cutAnEmojiAtLevelSeven(ONLY_ON_REQUEST);
-    group.await(group.leaderNode().raiseFeatureLevel());
-    group.run(Duration.ofSeconds(1));
-    assertThat(onlyProblem().steps())
-        .map(Step::text)
-        .containsExactly("balsa-admin snapshot --group 1");
     takeSnapshots();
     assertThat(group.problems()).isEmpty();
   }

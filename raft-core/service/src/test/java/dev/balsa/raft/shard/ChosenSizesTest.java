@@ -60,12 +60,4 @@ class ChosenSizesTest {
     hosts.admit(5);
     assertThat(hosts.tooSmall()).contains(SHARD);
   }
-
-  @Test
-  void aClusterThatCanRollBackStoresNoChoice() {
-    hosts.featureLevel = 3;
-    recoverBoth();
-    hosts.await(hosts.on(1).resize(SHARD, Set.of(1L)));
-    assertThat(hosts.on(1).localView().chosenSizes()).isEmpty();
-  }
 }

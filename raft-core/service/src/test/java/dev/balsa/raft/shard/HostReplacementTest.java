@@ -478,13 +478,4 @@ class HostReplacementTest {
     hosts.run(3_000);
     assertThat(cluster().voters()).hasToString(expected);
   }
-
-  @ParameterizedTest
-  @ValueSource(ints = {2, 3})
-  void worksAtTheFeatureLevelsOfEarlierReleases(int level) {
-    hosts.featureLevel = level;
-    begin("----");
-    kill(3);
-    assertOn(1L, 2L, 4L);
-  }
 }

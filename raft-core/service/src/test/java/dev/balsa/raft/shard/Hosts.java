@@ -105,10 +105,8 @@ final class Hosts {
           }
         };
     transports.put(id, network.transport(addresses.getOrDefault(id, "m" + id)));
-    if (featureLevel < RaftHost.supportedFeatureLevel()) {
-      transports.get(id).reportFeatureLevel(featureLevel);
-    }
     return RaftHost.manualBuilder(clock)
+            .maxFeatureLevel(featureLevel)
         .storage(disks.computeIfAbsent(id, any -> TestCluster.disk(id, 100 * id)))
         .transport(transports.get(id))
         .listener(listener)

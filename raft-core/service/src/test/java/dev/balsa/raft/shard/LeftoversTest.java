@@ -271,25 +271,6 @@ class LeftoversTest {
   }
 
   @Test
-  void belowLevel3OnlyTheReplicasOwnLogIsProof() {
-    hosts.featureLevel = 2;
-    hosts.begin().propose(1, new Leases.Add(10));
-    assertThat(hosts.await(hosts.on(2).move(SHARD, 3, 4)).deleting()).isEmpty();
-    hosts.crash(1);
-    hosts.run(5_000);
-    hosts.await(hosts.on(2).move(SHARD, 1, 3));
-    hosts.run(5_000);
-    hosts.startAll();
-    assertKept(1, "below feature level 3");
-    hosts.assertRefused(
-        hosts.on(2).discardReplica(SHARD, 1), Reason.INVALID, "on the host that stores it");
-    hosts.assertRefused(hosts.on(2).resize(SHARD, FIRST), Reason.INVALID, "at level 2");
-    hosts.await(hosts.on(1).discardReplica(SHARD, 1));
-    hosts.assertPlaced(10, List.of(2L, 3L, 4L));
-    assertThat(hosts.on(2).cluster.catalog().state().extension()).isEqualTo(Catalog.Extension.NONE);
-  }
-
-  @Test
   void aRestoredLearnerIsKeptIfItsEntriesCannotBeCompared() {
     beginOn(3L);
     var unused = hosts.on(1).move(SHARD, 3, 4);
@@ -338,20 +319,5 @@ class LeftoversTest {
     hosts.crash(4);
     hosts.startAll();
     hosts.assertPlaced(10, on.stream().sorted().toList());
-  }
-
-  @Test
-  void belowLevel3AMoveBackToAKeptReplicaSaysWhatItWaitsFor() {
-    hosts.featureLevel = 2;
-    hosts.begin().propose(1, new Leases.Add(10));
-    hosts.crash(1);
-    hosts.run(5_000);
-    hosts.await(hosts.on(2).move(SHARD, 1, 4));
-    hosts.run(5_000);
-    hosts.startAll();
-    assertThat(hosts.failureOf(hosts.on(2).move(SHARD, 4, 1)))
-        .hasMessageContaining("call discardReplica on that host");
-    hosts.await(hosts.on(1).discardReplica(SHARD, 1));
-    hosts.assertPlaced(10, List.of(1L, 2L, 3L));
   }
 }

@@ -80,24 +80,6 @@ class OperatorSlipsTest {
   }
 
   @Test
-  void aHaltedReplicaCountsBelowFeatureLevelThree() {
-    Hosts older = new Hosts();
-    older.featureLevel = 2;
-    older.begin();
-    LongStream.rangeClosed(1, 4)
-        .forEach(
-            id -> {
-              older.featureLevel = RaftHost.supportedFeatureLevel();
-              older.deploy(id, 1);
-            });
-    assertThat(older.node(1).status().membership().featureLevel()).isEqualTo(2);
-    older.await(older.on(1).replica(SHARD)).machine().isBroken = true;
-    var unused = older.on(2).client(SHARD).propose(new Leases.Add(1));
-    older.run(3_000);
-    older.assertRefused(older.on(2).move(SHARD, 3, 4), Reason.NO_QUORUM, "host 1: ");
-  }
-
-  @Test
   void aFullDiskKeepsTheOtherReplicasAndCatalogVoters() {
     hosts.disks.get(3L).fillUp();
     hosts.await(hosts.on(2).create(8, Set.of(4L)));

@@ -154,26 +154,7 @@ class ReplicatedTimeTest {
         .isEqualTo(batch.get(0).join().value());
   }
 
-  @Test
-  void belowFeatureLevelTwoCommandsAreRefusedWithTheRemedy() {
-    hosts.featureLevel = 1;
-    hosts.begin();
-    for (long id = 1; id <= 3; id++) {
-      assertThat(hosts.failureOf(hosts.on(id).client(SHARD).propose(new Leases.Add(1))))
-          .isInstanceOf(RefusedException.class)
-          .hasMessageContainingAll("feature level 2", "raiseFeatureLevel");
-    }
-    assertThat(hosts.failureOf(hosts.on(1).raiseVersion(2)))
-        .hasMessageContaining("feature level 2");
-
-    hosts.featureLevel = RaftHost.supportedFeatureLevel();
-    LongStream.rangeClosed(1, 4).forEach(id -> hosts.deploy(id, 1));
-    hosts.await(hosts.on(hosts.on(1).catalog().status().leader()).catalog().raiseFeatureLevelTo(2));
-    hosts.run(3_000);
-    assertTrueTime(1);
-  }
-
-  /** A higher level would end the rollback to the release that supports level 2. */
+  /** A higher level would end the rollback to the previous release. */
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
   void shardsFollowTheCatalogToItsLevelAndNoFurther(int version) {
@@ -182,21 +163,19 @@ class ReplicatedTimeTest {
     hosts.featureLevel = RaftHost.supportedFeatureLevel();
     LongStream.rangeClosed(1, 4).forEach(id -> hosts.deploy(id, version));
     var ofShard = hosts.node(1).status().membership().founding();
-    // The shard has no quorum, so it finds both raises at once.
+    // The shard has no quorum, so its lift and the raise of its version meet.
     hosts.network.intercept(
         (message, delivery) -> {
           if (!message.route().founding().equals(ofShard)) {
             delivery.run();
           }
         });
-    RaftNode<?> catalog = hosts.on(hosts.on(1).catalog().status().leader()).catalog();
-    hosts.await(catalog.raiseFeatureLevelTo(2));
     CompletableFuture<Void> raised = hosts.on(1).raiseVersion(version);
     hosts.run(3_000);
     hosts.network.intercept((message, delivery) -> delivery.run());
     hosts.await(raised);
     hosts.run(10_000);
-    assertThat(hosts.node(1).status().membership().featureLevel()).isEqualTo(2);
+    assertThat(hosts.node(1).status().membership().featureLevel()).isEqualTo(8);
     assertThat(hosts.node(1).applicationVersion()).isEqualTo(version);
 
     hosts.await(hosts.on(hosts.on(1).catalog().status().leader()).catalog().raiseFeatureLevel());
@@ -264,9 +243,8 @@ class ReplicatedTimeTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"3,0,20", "3,-1000,20", "2,-1000,1"})
-  void fromLevelThreeAnOverdueDeadlineFiresBeforeTheNextCommand(int level, long millis, int calls) {
-    hosts.featureLevel = level;
+  @ValueSource(longs = {0, -1000})
+  void anOverdueDeadlineFiresBeforeTheNextCommand(long millis) {
     hosts.begin();
     var client = hosts.on(hosts.leader()).client(SHARD);
     LongStream.range(0, 20)
@@ -274,7 +252,7 @@ class ReplicatedTimeTest {
         .toList()
         .forEach(hosts::await);
     hosts.run(500);
-    assertThat(fired(1)).hasSize(calls).isEqualTo(fired(2)).isEqualTo(fired(3));
+    assertThat(fired(1)).hasSize(20).isEqualTo(fired(2)).isEqualTo(fired(3));
   }
 
   @Test

@@ -256,11 +256,11 @@ class ShardBackupTest {
 
   @Test
   void aBackupOfAClusterThatCanRollBackKeepsItsLevel() throws IOException {
-    hosts.featureLevel = 2;
+    hosts.featureLevel = 8;
     add(hosts.begin().leader(), SHARD, 5);
     restore(backUp(), 1, 2, 3);
     hosts.assertPlaced(5, List.of(1L, 2L, 3L));
-    assertThat(hosts.node(1).status().membership().featureLevel()).isEqualTo(2);
+    assertThat(hosts.node(1).status().membership().featureLevel()).isEqualTo(8);
   }
 
   private void nameCatalogReplicaAsOdd(long host) {
@@ -572,15 +572,6 @@ class ShardBackupTest {
     assertThat(hosts.await(hosts.on(1).unexpectedReplicas()))
         .map(UnexpectedReplica::host)
         .containsExactly(4L);
-  }
-
-  @Test
-  void deletedShardIsNotRestoredBelowLevel4() throws IOException {
-    hosts.featureLevel = 3;
-    Backup backup = backUpAndWrite();
-    hosts.await(hosts.on(1).delete(8));
-    hosts.assertRefused(
-        hosts.on(3).restore(8, backup, Set.of()), ShardException.Reason.INVALID, "level 4");
   }
 
   @Test

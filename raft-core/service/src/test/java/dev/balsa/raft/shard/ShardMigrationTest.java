@@ -198,25 +198,6 @@ class ShardMigrationTest {
 
   @Test
   @Tag("slow")
-  void aMemberOfAnEarlierReleaseIsNotAskedForATrial() {
-    use("100");
-    hosts.featureLevel = 4;
-    hosts.begin();
-    deployAll();
-    Set<Integer> questionSizes = new TreeSet<>();
-    hosts.network.intercept(
-        (message, delivery) -> {
-          if (message instanceof MemberQuery query && query.topic() == 70 && !query.isAnswer()) {
-            questionSizes.add(query.payload().length);
-          }
-          delivery.run();
-        });
-    hosts.await(hosts.on(4).raiseVersion(2));
-    assertThat(questionSizes).containsExactly(Integer.BYTES);
-  }
-
-  @Test
-  @Tag("slow")
   void anAdoptedGroupMigratesBeforeItServes() {
     use("100");
     hosts.begin();
@@ -283,27 +264,5 @@ class ShardMigrationTest {
     hosts.crash(3);
     hosts.run(5_000);
     assertThat(hosts.await(hosts.on(1).create(8, Set.of(1L, 2L, 3L))).version()).isEqualTo(2);
-  }
-
-  @Test
-  @Tag("slow")
-  void aNewServiceWithAnOlderHostStaysAtItsVersion() {
-    use("100");
-    LongStream.rangeClosed(1, 3).forEach(id -> hosts.versions.put(id, 2));
-    hosts.begin();
-    assertThat(versions()).containsExactly(1);
-    assertThat(total(SHARD)).isZero();
-  }
-
-  @Test
-  @Tag("slow")
-  void belowLevelFourTheCatalogRefusesAlsoOnAHostWithoutAReplica() {
-    use("100");
-    hosts.featureLevel = 3;
-    hosts.begin();
-    deployAll();
-    assertThat(hosts.failureOf(hosts.on(4).raiseVersion(2)))
-        .hasMessageContaining("needs feature level 4");
-    assertThat(hosts.on(4).catalog().applicationVersion()).isEqualTo(1);
   }
 }

@@ -150,7 +150,7 @@ class ShardRecoveryTest {
   }
 
   @Test
-  void aClusterThatCanStillRollBackIsNotRecoveredOnline() {
+  void aGroupThatWasNeverLiftedIsNotRecoveredOnline() {
     Hosts old = new Hosts();
     old.featureLevel = 2;
     old.begin();

@@ -162,20 +162,6 @@ class KeptReleaseTest {
   }
 
   @Test
-  void aProjectWithASourceCopyCanSwitch() throws Exception {
-    String tied = project.read(MACHINE);
-    project.edit(MACHINE, "runPreviousRelease();", "");
-    project.edit(MACHINE, ".withPreviousRelease(PROTOCOL)", "");
-    new Releases(project.root).run("freeze", "1");
-    keep(2);
-    new Releases(project.root).run("delete", "1");
-    project.write(MACHINE, tied);
-    renameReservedIn(3);
-
-    assertThat(simulation().check().onTimeCalls()).containsOnlyKeys(2, 3);
-  }
-
-  @Test
   void aFirstReleaseCannotStartBeforeARaise() {
     assertThatIllegalArgumentException()
         .isThrownBy(

@@ -44,7 +44,7 @@ public final class HostHealth {
   private final Duration maxLoopStall;
 
   /** The host is broken once a loop has been blocked for {@code maxLoopStall}, unless that is 0. */
-  HostHealth(
+  public HostHealth(
       RaftHost host,
       RaftNode<?> main,
       @Nullable Shards<?, ?, ?> shards,

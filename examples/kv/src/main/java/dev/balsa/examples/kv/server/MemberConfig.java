@@ -61,8 +61,8 @@ public record MemberConfig(
     long snapshotBytes,
     long catchupEntries,
     AuthConfig auth,
-
-  /** How many bytes of entries stay in the log below a snapshot. */
+    ServerOptions options) {
+/** How many bytes of entries stay in the log below a snapshot. */
   long trailingBytes() {
     return snapshotBytes / 4;
   }

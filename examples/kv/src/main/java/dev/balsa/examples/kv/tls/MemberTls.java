@@ -26,7 +26,6 @@ public final class MemberTls {
   private final List<SelfSigned> generated = new ArrayList<>();
   private final Certificates clients;
   private final Certificates peers;
-  private final Certificates calls;
   private final TlsProtocols protocols;
   private final SslContext port;
 
@@ -37,11 +36,6 @@ public final class MemberTls {
     protocols = config.protocols();
     clients = open(config.clients(), false, fixtures.resolve("client"), hosts);
     peers = open(config.peers(), true, fixtures.resolve("peer"), hosts);
-    TlsFiles forCalls = config.calls();
-    calls =
-        forCalls == null || forCalls.certificate() == null || forCalls.equals(config.clients())
-            ? clients
-            : forCalls.open();
     port =
         clients == null
             ? null
@@ -96,11 +90,6 @@ public final class MemberTls {
   /** For URLs on which it listens for clients with TLS; null if there is none. */
   public SslContext port() {
     return port;
-  }
-
-  /** For a call of another member's client port. */
-  public SslContext calls() throws SSLException {
-    return TlsContexts.forCalls(calls, protocols);
   }
 
   /** Logs warnings before the client port's certificate expires; the transport watches its own. */

@@ -40,22 +40,4 @@ public record TlsConfig(
   public TlsConfig(TlsFiles clients, boolean areClientsToProveThemselves, TlsFiles peers) {
     this(clients, areClientsToProveThemselves, peers, true);
   }
-
-  /**
-   * For calls of other members' client ports. They are members of the same cluster, so where
-   * nothing is said of authorities for clients, those for members are believed.
-   */
-  public TlsFiles calls() {
-    if (clients == null) {
-      return null;
-    }
-    TlsFiles trusted = clients.authorities() != null || peers == null ? clients : peers;
-    CertificateOptions own = clients.options();
-    boolean isSeparate = own.clientCertificate() != null;
-    return new TlsFiles(
-        isSeparate ? own.clientCertificate() : clients.certificate(),
-        isSeparate ? own.clientKey() : clients.key(),
-        trusted.authorities(),
-        trusted.revocations());
-  }
 }

@@ -172,8 +172,6 @@ class ServerCommandTest {
     TlsFiles peers = new TlsFiles(Path.of("pc"), Path.of("pk"), Path.of("pa"), null);
     TlsFiles clients = new TlsFiles(Path.of("c"), Path.of("k"), null, null);
     assertThat(config.tls()).isEqualTo(new TlsConfig(clients, false, peers));
-    assertThat(config.tls().calls())
-        .isEqualTo(new TlsFiles(Path.of("c"), Path.of("k"), Path.of("pa"), null));
     assertThat(parse().tls()).isEqualTo(TlsConfig.NONE);
   }
 

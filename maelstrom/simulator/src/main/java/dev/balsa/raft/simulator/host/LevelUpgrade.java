@@ -56,6 +56,7 @@ public final class LevelUpgrade {
   private int deployed = NEWEST;
   private long roundNanos;
   private boolean mayRaise;
+  private boolean hasLifted;
   private boolean hasAnyGroupRisen;
   private boolean hasMainGroupRisen;
 
@@ -167,6 +168,10 @@ public final class LevelUpgrade {
 
   /** A replica has a new configuration. The leader that appends it is the first. */
   void onConfigured(Machine host, long group, Membership membership) {
+    if (older < PREVIOUS && membership.featureLevel() == PREVIOUS && !hasLifted) {
+      hasLifted = true;
+      count("level-lift", host.id());
+    }
     if (membership.featureLevel() <= Math.max(older, PREVIOUS)) {
       return;
     }

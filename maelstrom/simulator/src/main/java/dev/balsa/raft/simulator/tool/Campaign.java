@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.tool;
 
+import java.util.List;
 import dev.balsa.raft.simulator.SeedResult;
 import dev.balsa.raft.simulator.SimulationReport;
 import java.io.IOException;

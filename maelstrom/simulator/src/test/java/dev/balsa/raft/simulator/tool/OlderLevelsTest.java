@@ -37,8 +37,16 @@ class OlderLevelsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 5})
-  void oneGroupIsUpgradedRolledBackAndRaised(int level) {
+  void anOldGroupIsLifted(int level) {
     Faults faults = Faults.none().fromFeatureLevel(level);
+    SeedResult result = BuiltIn.PLAIN.simulation().duration(SHORT).faults(faults).run(1);
+    assertThat(result.violation()).isNull();
+    assertThat(result.faults()).containsKey("level-lift").doesNotContainKey("level-rollback");
+  }
+
+  @Test
+  void oneGroupIsUpgradedRolledBackAndRaised() {
+    Faults faults = Faults.none().fromFeatureLevel(NEWEST - 1);
     assertUpgradesRollsBackAndRaises(
         BuiltIn.PLAIN.simulation().duration(SHORT).faults(faults)::run);
   }
@@ -46,7 +54,7 @@ class OlderLevelsTest {
   @Test
   @Tag("slow")
   void shardsAreUpgradedRolledBackAndRaised() {
-    Faults faults = Faults.none().fromFeatureLevel(2);
+    Faults faults = Faults.none().fromFeatureLevel(NEWEST - 1);
     assertUpgradesRollsBackAndRaises(
         ShardedSimulation.of(new TallyService(true, false)).duration(SHORT).faults(faults)::run);
   }

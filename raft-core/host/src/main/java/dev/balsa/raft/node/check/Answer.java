@@ -21,7 +21,7 @@ record Answer(
   private static final int FIXED_BYTES = 1 + 3 * Long.BYTES;
   private static final int MAX_TEXT_LENGTH = 300;
 
-  /** Added to the stage, from feature level 5: the text on the wire is the derived hash. */
+  /** Added to the stage: the text on the wire is the derived hash. */
   private static final int DERIVED = 64;
 
   /** The ordinals are part of the peer protocol. */

@@ -28,6 +28,7 @@ public final class MigrationPolls {
   public final MigrationControl migrations;
   private final MachineControl control;
   private final MemberQueries queries;
+  private final long self;
 
   /** What a member's code has; see {@link MigrationControl#digest}. */
   public record Answer(int supportedVersion, long digest) {
@@ -61,6 +62,7 @@ public final class MigrationPolls {
     this.migrations = control.migrationControl().orElseThrow();
     this.control = control;
     this.queries = queries;
+    this.self = context.identity.member().id();
     migrations.observe(context.migrationPause::onRunning);
     queries.answer(
         Topics.MIGRATIONS,

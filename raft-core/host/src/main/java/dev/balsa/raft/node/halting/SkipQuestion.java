@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 @SuppressWarnings("EnumOrdinal") // the order of both enums is the protocol
 record SkipQuestion(Kind kind, SkipId entry, boolean isAutomatic) {
-  /** Added to the kind in the questions of an automatic skip. Needs feature level 4. */
+  /** Added to the kind in the questions of an automatic skip. */
   private static final int AUTOMATIC = 0x40;
 
   private static final int BYTES = 1 + 3 * Long.BYTES;

@@ -68,10 +68,11 @@ public final class OwnRun {
     }
   }
 
-  /** Sends this host's level to a candidate, unless the announcement is yet to do that. */
-  public void reportLevel(long candidate) {
+  /** Sends these peers the notice of this start again, unless it is yet to be announced. */
+  public void repeatNotice(List<Long> peers) {
     if (isAnnounced) {
-      notice(candidate);
+      peers.forEach(this::notice);
+      context.transport.flush();
     }
   }
 

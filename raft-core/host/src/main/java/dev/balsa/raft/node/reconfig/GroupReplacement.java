@@ -419,7 +419,7 @@ public final class GroupReplacement implements GroupPart {
           Phase.BLOCKED,
           "leader "
               + MemberId.text(leader)
-              + " has not replaced the lost incarnation; that needs feature level 1, a quorum of intact voters and no joint configuration");
+              + " has not replaced the lost incarnation; that needs a quorum of intact voters and no joint configuration");
     } else {
       context.repairs.reportState(
           id,

@@ -199,7 +199,7 @@ public final class LogComparisons {
       return false;
     }
     if (wasHostWide) {
-      peers.ownRun().reportLevel(peers.reports().ids());
+      peers.ownRun().repeatNotice(peers.reports().ids());
     }
     group.post(group::touch);
     return true;

@@ -48,7 +48,7 @@ public record ServiceContext(
     Quota quota,
     Cleaner cleaner,
     Executor background,
-
+    Limits limits) {
   /** The header of a reply at this revision of the store; 0 to leave it out. */
   public ResponseHeader header(long revision) {
     return ResponseHeader.newBuilder()

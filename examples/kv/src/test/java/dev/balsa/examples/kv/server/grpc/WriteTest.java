@@ -49,17 +49,6 @@ class WriteTest {
             .build());
   }
 
-  /** The fixture's cluster is at feature level 0. */
-  @Test
-  void aRaisedSizeLimitStopsAtWhatEarlierReleasesCanStore() throws Exception {
-    try (ServiceFixture raised =
-        new ServiceFixture(Limits.DEFAULTS.withMaxRequestBytes(10 << 20))) {
-      assertThat(KvService.checkSize(raised.context, new byte[3 << 20])).hasSize(3 << 20);
-      assertThatThrownBy(() -> KvService.checkSize(raised.context, new byte[4 << 20]))
-          .isInstanceOf(RequestException.class);
-    }
-  }
-
   @Test
   void aPutMakesARevisionEvenWithTheSameValue() {
     assertThat(fixture.kv.range(rangeRequest("a", "").build()).getHeader().getRevision())

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server.lock;
 
+import dev.balsa.examples.kv.settings.Limits;
 import static dev.balsa.examples.kv.server.ServiceFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
