@@ -37,8 +37,8 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The packages that the newest release exports are still there, binary and source compatible, apart from
- * the {@link AcceptedBreaks}.
+ * The packages that the newest release exports are still there, binary and source compatible, apart
+ * from the {@link AcceptedBreaks}.
  */
 class ApiCompatibilityIT {
   static Stream<Arguments> artifacts() {
@@ -83,7 +83,8 @@ class ApiCompatibilityIT {
   }
 
   static Stream<Arguments> integrations() {
-    return Stream.of("remote", "admin", "jdbc", "rocksdb", "micrometer", "spring-boot-starter", "server")
+    return Stream.of(
+            "remote", "admin", "jdbc", "rocksdb", "micrometer", "spring-boot-starter", "server")
         .map(name -> Arguments.of(Build.newestRelease(), name));
   }
 
@@ -188,9 +189,9 @@ class ApiCompatibilityIT {
             "incompatible changes in %s since %s; see 'Accepted breaks' in maelstrom/compatibility/README.md",
             artifact, release)
         .isEmpty();
-      assertThat(accepted.stream().filter(change -> !found.contains(change)))
-          .as("lines of accepted-breaks.txt that name no change since %s; delete them", release)
-          .isEmpty();
+    assertThat(accepted.stream().filter(change -> !found.contains(change)))
+        .as("lines of accepted-breaks.txt that name no change since %s; delete them", release)
+        .isEmpty();
   }
 
   private static List<JApiClass> compare(

@@ -7,7 +7,6 @@ import dev.balsa.compatibility.programs.CodecProgram;
 import dev.balsa.examples.kv.e2e.Shell;
 import java.io.IOException;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 

@@ -1,12 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.compatibility;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.compatibility.programs.GeneratedServer;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 

@@ -48,9 +48,9 @@ final class GeneratedScenario implements Scenario {
     answers.record(first, "call reserve-%s Reserve %s 3".formatted(round, item), ".*quantity=3]");
     answers.record(first, "call too-many-%s Reserve %s 8".formatted(round, item), "out-of-stock");
     String stock = ".*onHand=10, reserved=3]";
-      // Its reservations expire by the wall clock, so a later run finds none.
-      assertThat(members.get(1).call("ask GetStock " + item)).matches(stock);
-      answers.record(members.get(1), "on-hand " + item, "10");
+    // Its reservations expire by the wall clock, so a later run finds none.
+    assertThat(members.get(1).call("ask GetStock " + item)).matches(stock);
+    answers.record(members.get(1), "on-hand " + item, "10");
     ShardService.order(first, "backup " + backupOf(round));
     close();
   }
@@ -70,9 +70,7 @@ final class GeneratedScenario implements Scenario {
         Statement statement = sqlite.createStatement();
         ResultSet items = statement.executeQuery("SELECT group_concat(item) FROM stock")) {
       assertThat(items.next()).isTrue();
-      assertThat(items.getString(1))
-          .as("committed items")
-          .isEqualTo("item-1");
+      assertThat(items.getString(1)).as("committed items").isEqualTo("item-1");
     } finally {
       Cluster.deleteTree(copy);
     }

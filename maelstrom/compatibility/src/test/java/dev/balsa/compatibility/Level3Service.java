@@ -112,7 +112,7 @@ final class Level3Service {
   }
 
   private void checkHeap(ServiceMember host) {
-      assertThat(check(host, HEAP)).matches("EQUAL \\p{XDigit}+");
+    assertThat(check(host, HEAP)).matches("EQUAL \\p{XDigit}+");
   }
 
   /** Repeats a state check until it has compared all replicas. */

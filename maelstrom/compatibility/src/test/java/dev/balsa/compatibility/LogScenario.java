@@ -54,11 +54,11 @@ final class LogScenario implements Scenario {
         .filteredOn(line -> line.startsWith("entry"))
         .hasSize((15 + 16) * round + 11 + 4);
     assertThat(contents).filteredOn(line -> line.startsWith("snapshot")).hasSize(2);
-      writeWithRepair(writer, home.resolve("repair-" + round));
-      recordContents(writer, "repair-" + round);
-      fillTombstones(writer, round);
-      run(writer, "write", log("skips"));
-      run(writer, Level3DirectoryProgram.class, log("skips"), "" + 10 * round);
+    writeWithRepair(writer, home.resolve("repair-" + round));
+    recordContents(writer, "repair-" + round);
+    fillTombstones(writer, round);
+    run(writer, "write", log("skips"));
+    run(writer, Level3DirectoryProgram.class, log("skips"), "" + 10 * round);
   }
 
   private void fillTombstones(Build writer, int round) throws IOException {
@@ -108,8 +108,8 @@ final class LogScenario implements Scenario {
 
   @Override
   public void finishRollback() {
-      assertThat(run(Build.THIS_JVM, ManyTombstonesProgram.class, log("many")))
-          .containsExactly("30000");
+    assertThat(run(Build.THIS_JVM, ManyTombstonesProgram.class, log("many")))
+        .containsExactly("30000");
   }
 
   @Override

@@ -66,17 +66,17 @@ final class PinnedBytes {
     PinnedCluster groups = new PinnedCluster(home.resolve("groups"), level);
     new PinnedRuns(groups).groups();
     bytes.addCluster("Groups", groups);
-      PinnedCluster shards = new PinnedCluster(home.resolve("shards"), level);
-      new PinnedRuns(shards).shards();
-      bytes.addCluster("Shards", shards);
-      bytes.addDatabase(shards.directory(1).resolve("machines/group-1/data/state.sqlite"));
+    PinnedCluster shards = new PinnedCluster(home.resolve("shards"), level);
+    new PinnedRuns(shards).shards();
+    bytes.addCluster("Shards", shards);
+    bytes.addDatabase(shards.directory(1).resolve("machines/group-1/data/state.sqlite"));
     PinnedCluster tables = new PinnedCluster(home.resolve("tables"), level);
     new PinnedSessionTable(tables).run();
     bytes.addOutcomes("Full session tables", tables);
     bytes.addSnapshots("Full session tables", tables);
-      PinnedCluster sql = new PinnedCluster(home.resolve("sql"), level);
-      PinnedSql.run(sql);
-      bytes.addOutcomes("SQL", sql);
+    PinnedCluster sql = new PinnedCluster(home.resolve("sql"), level);
+    PinnedSql.run(sql);
+    bytes.addOutcomes("SQL", sql);
     RecordKinds.assertAllowed(RecordKinds.below(home, /* hasTypedEntries= */ true), level);
     bytes.addLogFiles(home.resolve("files"));
     // Some features change only messages, or only what happens after a fault.
@@ -86,8 +86,8 @@ final class PinnedBytes {
   }
 
   /**
-   * The outcomes that depend on the level that a log has stated, for each level below those that the
-   * working tree runs at. Stored logs replay with these rules.
+   * The outcomes that depend on the level that a log has stated, for each level below those that
+   * the working tree runs at. Stored logs replay with these rules.
    */
   static List<String> ofOlderLevels(Path home) throws IOException, SQLException {
     PinnedBytes bytes = new PinnedBytes();
@@ -175,10 +175,9 @@ final class PinnedBytes {
   /** Covers the framing of segments, snapshots and {@code member.state}. */
   private void addLogFiles(Path directory) throws IOException {
     String log = directory.toString();
-    LoadedBuild.run(
-        Build.THIS_JVM, LogProgram.class, "write-with-repair", log);
-      LoadedBuild.run(Build.THIS_JVM, DirectoryProgram.class, "write", log, "10");
-      LoadedBuild.run(Build.THIS_JVM, Level3DirectoryProgram.class, log, "10");
+    LoadedBuild.run(Build.THIS_JVM, LogProgram.class, "write-with-repair", log);
+    LoadedBuild.run(Build.THIS_JVM, DirectoryProgram.class, "write", log, "10");
+    LoadedBuild.run(Build.THIS_JVM, Level3DirectoryProgram.class, log, "10");
     lines.add("# The files of a log");
     try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.sorted().toList()) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.compatibility;
 
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -9,17 +8,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * At each feature level that it runs at, the working tree writes the bytes in {@code levels}, which that level's
- * release can read.
+ * At each feature level that it runs at, the working tree writes the bytes in {@code levels}, which
+ * that level's release can read.
  */
 class PinnedBytesIT {
   static IntStream levels() {
-    return IntStream.rangeClosed(Build.newestRelease().featureLevel(), Build.CURRENT.featureLevel());
+    return IntStream.rangeClosed(
+        Build.newestRelease().featureLevel(), Build.CURRENT.featureLevel());
   }
 
   @ParameterizedTest(name = "level {0}")

@@ -2,7 +2,6 @@
 package dev.balsa.compatibility;
 
 import dev.balsa.compatibility.consumer.Counters;
-import dev.balsa.compatibility.consumer.FaultyCounters;
 import dev.balsa.compatibility.consumer.MigratingCounters;
 import dev.balsa.compatibility.programs.Amount;
 import dev.balsa.compatibility.programs.DurableTotal;
@@ -21,9 +20,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.LongFunction;
 
-/**
- * The calls whose bytes are pinned.
- */
+/** The calls whose bytes are pinned. */
 final class PinnedRuns {
   private static final Set<Long> BOTH = Set.of(1L, 2L);
   private static final Set<Long> FIRST = Set.of(1L);
@@ -116,14 +113,13 @@ final class PinnedRuns {
     cluster.step("create shard 12", shards.create(12, FIRST));
     cluster.step("delete shard 12", shards.delete(12));
     cluster.step("choose the catalog's voters", shards.setCatalogVoters(FIRST));
-      cluster.stop(second);
-      cluster.step("recover shard 8", shards.planRecovery(8, 1).thenCompose(shards::recover));
+    cluster.stop(second);
+    cluster.step("recover shard 8", shards.planRecovery(8, 1).thenCompose(shards::recover));
     cluster.step("catalog snapshot", shards.catalog().takeSnapshot());
   }
 
   private Shards<Counters.Command, Long, Counters> startShards(RaftHost host) throws IOException {
-    LongFunction<Counters> machines =
-        new MigratingCounters(2, 0)::of;
+    LongFunction<Counters> machines = new MigratingCounters(2, 0)::of;
     return Shards.on(host, Counters.COMMANDS, machines)
         .founders(PinnedCluster.MEMBERS)
         .supportedVersion(2)
@@ -134,13 +130,13 @@ final class PinnedRuns {
     String name = "shard " + shard;
     cluster.step(name + " key", client.proposeOnce("key", new Counters.Add("local", 1)));
     cluster.step(name + " alarm", client.propose(new Counters.SetAlarm(Duration.ofSeconds(1))));
-      for (String fault : List.of("decline", "violate", "transact", "fail")) {
-        cluster.step(name + " " + fault, client.proposeOnce(fault, new Counters.Add(fault, 1)));
-      }
-      RaftNode<?> node = first.find(shard).orElseThrow();
-      node.haltedEntry()
-          .ifPresent(
-              halted -> cluster.step(name + " skip", node.skipEntry(halted.index(), Set.of())));
+    for (String fault : List.of("decline", "violate", "transact", "fail")) {
+      cluster.step(name + " " + fault, client.proposeOnce(fault, new Counters.Add(fault, 1)));
+    }
+    RaftNode<?> node = first.find(shard).orElseThrow();
+    node.haltedEntry()
+        .ifPresent(
+            halted -> cluster.step(name + " skip", node.skipEntry(halted.index(), Set.of())));
     checkAndSnapshot(name, first.find(shard).orElseThrow());
   }
 }

@@ -19,9 +19,7 @@ class RollbackIT {
   static Stream<Arguments> archives() {
     return Build.live()
         .flatMap(
-            release ->
-                StoredData.of(release).stream()
-                    .map(data -> Arguments.of(release, data)));
+            release -> StoredData.of(release).stream().map(data -> Arguments.of(release, data)));
   }
 
   @ParameterizedTest

@@ -24,7 +24,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,7 +42,9 @@ class RollingUpgradeIT {
   private void startCluster(Build release) {
     cluster = Cluster.start("upgrade", 3, release.member(), List.of("--snapshot-count=2000"));
     for (MemberProcess member : cluster.members()) {
-      await("the feature level of " + release, () -> featureLevel(member).out().startsWith(levelOf(release)));
+      await(
+          "the feature level of " + release,
+          () -> featureLevel(member).out().startsWith(levelOf(release)));
     }
   }
 
@@ -118,9 +119,9 @@ class RollingUpgradeIT {
       assertThat(last.stop()).isZero();
       last.use(release.member());
       cluster.start(last);
-        await("the end of the released member", () -> !last.isAlive());
-        assertThat(last.awaitEnd()).isNotZero();
-        assertThat(last.log()).contains("is at feature level " + Build.CURRENT.featureLevel());
+      await("the end of the released member", () -> !last.isAlive());
+      assertThat(last.awaitEnd()).isNotZero();
+      assertThat(last.log()).contains("is at feature level " + Build.CURRENT.featureLevel());
       last.kill();
       start(last, Build.CURRENT, load);
       load.stop();

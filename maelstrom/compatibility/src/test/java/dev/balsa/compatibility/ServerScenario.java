@@ -41,11 +41,11 @@ final class ServerScenario implements Scenario {
   @Override
   public void fill(Build writer, int round) throws IOException {
     startAll(writer);
-      level7.raiseLimit(round);
+    level7.raiseLimit(round);
     answers.record(first, "add-once in-snapshot-" + round, (2 * round - 1) + " at \\d+");
     assertThat(first.call("snapshot")).containsOnlyDigits();
     answers.record(first, "add-once in-log-" + round, (2 * round) + " at \\d+");
-      level7.fill(round);
+    level7.fill(round);
     answers.record(members.get(1), "read", Amount.of(2L * round).describe());
     answers.put("installed", "0");
     if (round == 1) {
@@ -122,7 +122,8 @@ final class ServerScenario implements Scenario {
     for (ServiceMember member : members) {
       start(member, build);
     }
-    members.forEach(member -> ShardService.await(member, "level", "" + Build.newestRelease().featureLevel()));
+    members.forEach(
+        member -> ShardService.await(member, "level", "" + Build.newestRelease().featureLevel()));
   }
 
   private void start(ServiceMember member, Build build) throws IOException {

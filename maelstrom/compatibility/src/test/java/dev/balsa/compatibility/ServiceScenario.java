@@ -34,7 +34,8 @@ final class ServiceScenario implements Scenario {
     member.kill();
     member.start(writer);
     for (long group : List.of(IN_MEMORY, DURABLE)) {
-      ServiceClient client = round == 1 ? create(group) : ServiceClient.resume(group, List.of(member));
+      ServiceClient client =
+          round == 1 ? create(group) : ServiceClient.resume(group, List.of(member));
       client.writeEveryKindOfEntry();
       client.snapshot(member);
       client.writeEveryKindOfEntry();

@@ -194,8 +194,8 @@ final class ShardScenario implements Scenario {
     second.stop();
     cluster.start(second, Build.THIS_JVM, Code.of(round.version()));
     continueOrderedSessions();
-      writer.skipAndMigrate();
-      new Level3Service(service).checkStates(first);
+    writer.skipAndMigrate();
+    new Level3Service(service).checkStates(first);
     writer.recordAnswers();
     cluster.verifyAnswers();
 

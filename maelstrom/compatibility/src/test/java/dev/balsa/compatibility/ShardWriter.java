@@ -48,18 +48,18 @@ final class ShardWriter {
     }
     service.openSessions();
     service.write(first);
-      level3.haltAndSkip(first);
-      round.ordered().forEach(this::createAndAwaitMigration);
-      recoverAndResize(writer);
+    level3.haltAndSkip(first);
+    round.ordered().forEach(this::createAndAwaitMigration);
+    recoverAndResize(writer);
     // Every replica takes a snapshot after a skip, so the entries to replay must follow it.
-      skipAndMigrate();
+    skipAndMigrate();
     writeAndDelete();
-      round.ordered().forEach(this::openOrderedSession);
-      List.of(1L, 2L).forEach(this::transact);
-      level3.reject(first);
-      leaveFindings(round.diverged());
-      backUp();
-      leaveResizeUnfinished(round.growing());
+    round.ordered().forEach(this::openOrderedSession);
+    List.of(1L, 2L).forEach(this::transact);
+    level3.reject(first);
+    leaveFindings(round.diverged());
+    backUp();
+    leaveResizeUnfinished(round.growing());
     recordAnswers();
     GROUPS.forEach(group -> order(first, "snapshot " + group));
   }
@@ -68,10 +68,10 @@ final class ShardWriter {
     level3.create();
     // The catalog must keep its quorum while the second host is down.
     order(first, "catalog-voters 1");
-      createAndAwaitMigration(REFUSING);
-      createAndAwaitMigration(REPLACED);
-      cluster.inBackup.record(first, "once " + REFUSING + " 1", "1");
-      cluster.inBackup.record(first, "send " + REFUSING + " migrated-3 conflict", "1");
+    createAndAwaitMigration(REFUSING);
+    createAndAwaitMigration(REPLACED);
+    cluster.inBackup.record(first, "once " + REFUSING + " 1", "1");
+    cluster.inBackup.record(first, "send " + REFUSING + " migrated-3 conflict", "1");
   }
 
   /** A new shard migrates to the service's version by itself. */
@@ -105,10 +105,10 @@ final class ShardWriter {
     second.kill();
     Level3Service.recover(first, first, abandoned);
     SHARDS.forEach(shard -> Level3Service.recover(first, first, shard));
-      cluster.notes.record(
-          first, "branch " + abandoned, "term=[1-9]\\d* index=[1-9]\\d* absent=.2. epochs=.\\d+.");
+    cluster.notes.record(
+        first, "branch " + abandoned, "term=[1-9]\\d* index=[1-9]\\d* absent=.2. epochs=.\\d+.");
 
-      cluster.start(first, writer, Code.of(round.version()));
+    cluster.start(first, writer, Code.of(round.version()));
     cluster.start(second, writer, Code.of(round.version()));
     for (long shard : SHARDS) {
       Level3Service.discard(first, shard, second);
@@ -181,10 +181,10 @@ final class ShardWriter {
         .contains("group=1 level=%s version=%s durable=true".formatted(level, version))
         .contains("group=4 level=%s version=%s durable=false".formatted(level, version));
     cluster.notes.put("backup", contents);
-      String ids = first.call("ids " + cluster.backup(round));
-      assertThat(ids).contains("permanent=true").doesNotContain("false", "unknown", "origin=0");
-      cluster.notes.put("ids", ids);
-      replaceLiveShard();
+    String ids = first.call("ids " + cluster.backup(round));
+    assertThat(ids).contains("permanent=true").doesNotContain("false", "unknown", "origin=0");
+    cluster.notes.put("ids", ids);
+    replaceLiveShard();
   }
 
   /** The restore would refuse a backup with another service id. */

@@ -3,7 +3,6 @@ package dev.balsa.compatibility;
 
 import static dev.balsa.compatibility.ShardService.order;
 import static dev.balsa.raft.waiting.Waits.await;
-import static dev.balsa.raft.waiting.Waits.pause;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.compatibility.programs.CounterProgram;

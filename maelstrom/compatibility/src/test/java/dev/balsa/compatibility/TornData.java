@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.compatibility;
 
-import dev.balsa.examples.kv.e2e.Cluster;
 import dev.balsa.examples.kv.e2e.Shell;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,15 +4,10 @@ package dev.balsa.raft.architecture;
 import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.model.GatedFeature;
 import dev.balsa.raft.node.RaftHost;
-import dev.balsa.raft.node.context.Withdrawals;
-import dev.balsa.raft.node.control.MemberQueries;
 import dev.balsa.raft.node.durable.Marker;
 import dev.balsa.raft.planted.ScenarioTags;
-import dev.balsa.raft.spi.MachineControl;
-import dev.balsa.raft.spi.MigrationControl;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -69,7 +69,22 @@ class RestoreTest {
       for (long group = 1; group <= 2; group++) {
         writer.add(
             new Image(
-                new BackupPart(group, 5, index, Instant.EPOCH, level, 1, LeaseReads.OFF, group == 2, 1, STATE_BYTES, Optional.empty(), List.of(), BackupPart.Source.UNKNOWN, 0, "")));
+                new BackupPart(
+                    group,
+                    5,
+                    index,
+                    Instant.EPOCH,
+                    level,
+                    1,
+                    LeaseReads.OFF,
+                    group == 2,
+                    1,
+                    STATE_BYTES,
+                    Optional.empty(),
+                    List.of(),
+                    BackupPart.Source.UNKNOWN,
+                    0,
+                    "")));
       }
       writer.finish();
     }

@@ -169,8 +169,8 @@ final class OutgoingMessages extends ChannelInboundHandlerAdapter implements Pac
       // Else there are bytes under way, and any bytes are answered with a sign of life.
       channel.writeAndFlush(
           channel.alloc().buffer(FrameDecoder.LENGTH_BYTES).writeInt(0), channel.voidPromise());
-        pacer.probe(System.nanoTime());
-        drain();
+      pacer.probe(System.nanoTime());
+      drain();
     }
   }
 
@@ -179,7 +179,7 @@ final class OutgoingMessages extends ChannelInboundHandlerAdapter implements Pac
     lastSignNanos = System.nanoTime();
     pacer.onReceived((ByteBuf) message, lastSignNanos);
     ReferenceCountUtil.release(message);
-      drain();
+    drain();
   }
 
   @Override

@@ -333,8 +333,8 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
     if (closeIfRemoved()) {
       return;
     }
-      window.onSent(bytes.length);
-      window.onMark(nanoTime());
+    window.onSent(bytes.length);
+    window.onMark(nanoTime());
     int prefixBytes = SnapshotFrames.prefixBytes(isCompressed);
     ByteBuf prefix =
         channel

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.netty;
 
+import dev.balsa.raft.netty.flow.SendWindow;
 import static dev.balsa.raft.contract.RecordingListener.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -161,7 +162,7 @@ class SnapshotCompressionTest {
     follower.frame(Wire.SnapshotStart.newBuilder().setOffset(7).build().toByteArray());
 
     ByteBuffer chunk = ByteBuffer.wrap(follower.readFrame());
-    int length = new TransportOptions().snapshotChunkBytes;
+    int length = (int) new SendWindow().pieceBytes();
     assertThat(chunk.getLong()).isEqualTo(7);
     assertThat(chunk.getInt()).isEqualTo(SnapshotFrames.checksum(7, snapshot.bytes, 7, length));
     assertThat(isCompressed ? chunk.getInt() : chunk.remaining()).isEqualTo(length);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.admin;
 
-import static dev.balsa.raft.model.GatedFeature.SHARD_INVENTORIES;
 
 import dev.balsa.remote.proto.AdminGrpc.AdminFutureStub;
 import dev.balsa.remote.proto.Empty;
@@ -9,7 +8,6 @@ import dev.balsa.remote.proto.Placement;
 import dev.balsa.remote.proto.StoredReplica;
 import dev.balsa.remote.proto.Target;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;

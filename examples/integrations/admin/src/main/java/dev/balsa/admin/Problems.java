@@ -9,7 +9,6 @@ import dev.balsa.raft.diagnosis.Step;
 import dev.balsa.raft.placement.Zones;
 import dev.balsa.remote.proto.GroupReport;
 import dev.balsa.remote.proto.MemberReport;
-import dev.balsa.remote.proto.Placement;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -18,7 +17,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 
 /** Diagnoses a service from a survey of all its groups. */
 @NullMarked
@@ -71,10 +69,7 @@ final class Problems {
   /** The hosts' zones, from a survey of all groups. */
   static Zones zones(Survey survey) {
     return new Zones(
-        Diagnosis.zones(
-            survey.answered.values().stream()
-                .map(Problems::decode)
-                .toList()));
+        Diagnosis.zones(survey.answered.values().stream().map(Problems::decode).toList()));
   }
 
   /** Either report may be the copy's, so no advice is based on them. */

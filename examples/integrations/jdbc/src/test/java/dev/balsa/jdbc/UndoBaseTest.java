@@ -39,7 +39,22 @@ class UndoBaseTest {
     @Override
     public BackupPart part() {
       BackupPart part = backup.info().parts().get(0);
-      return new BackupPart(part.group(), part.clusterId(), part.index(), takenAt, part.featureLevel(), part.applicationVersion(), part.leaseReads(), part.isDurable(), part.files(), part.bytes(), part.shards(), part.omitted(), part.source(), 0, "");
+      return new BackupPart(
+          part.group(),
+          part.clusterId(),
+          part.index(),
+          takenAt,
+          part.featureLevel(),
+          part.applicationVersion(),
+          part.leaseReads(),
+          part.isDurable(),
+          part.files(),
+          part.bytes(),
+          part.shards(),
+          part.omitted(),
+          part.source(),
+          0,
+          "");
     }
 
     @Override

@@ -218,9 +218,9 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
   }
 
   /**
-   * Opens a session whose commands a shard applies in the order of their calls. Its commands {@linkplain OrderedSession#propose queue in the session}, and do not
-   * count toward {@code maxRequests}. It ends if a command is the oldest for {@code timeout}, or
-   * this client is closed.
+   * Opens a session whose commands a shard applies in the order of their calls. Its commands
+   * {@linkplain OrderedSession#propose queue in the session}, and do not count toward {@code
+   * maxRequests}. It ends if a command is the oldest for {@code timeout}, or this client is closed.
    */
   public CompletableFuture<OrderedSession<C, Indexed<R>>> openOrderedSession(long shard) {
     return RemoteChannel.open(this, openSession.toBuilder().setShard(shard), hosts.loop, timeout);

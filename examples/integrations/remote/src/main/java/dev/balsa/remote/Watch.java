@@ -28,8 +28,7 @@ import org.jspecify.annotations.Nullable;
  * and moves of the shard. It fails with a retryable {@link RemoteRefusedException} if no server has
  * served it for the client's {@linkplain RemoteClient.Builder#timeout timeout}, and at once for a
  * lasting cause, such as {@code QUERY_FAILED}, {@code HALTED}, or {@code LOST} while the shard is
- * being restored. The watch stays usable
- * after either.
+ * being restored. The watch stays usable after either.
  *
  * <p>A watch has one call at a time, and holds nothing at a server between calls. Cancelling a
  * call's future, or completing it as {@link CompletableFuture#orTimeout} does, ends the call and

@@ -99,7 +99,12 @@ class HealthTest extends Applications {
     Shards<?, ?, ?> shards = context.getBean(Shards.class);
     await(() -> shards.localProblems().containsKey(7L));
     var health =
-        new HostHealth(context.getBean(RaftHost.class), shards.catalog(), shards, Duration.ZERO, Duration.ZERO);
+        new HostHealth(
+            context.getBean(RaftHost.class),
+            shards.catalog(),
+            shards,
+            Duration.ZERO,
+            Duration.ZERO);
     for (int round = 0; round < 5; round++) {
       shards.catalog().readIndex().get();
       shards.catalog().after(Duration.ofMillis(100)).get();
@@ -181,7 +186,12 @@ class HealthTest extends Applications {
     var availability = context.getBean(ApplicationAvailability.class);
     Shards<?, ?, ?> shards = context.getBean(Shards.class);
     var withoutOption =
-        new HostHealth(context.getBean(RaftHost.class), shards.catalog(), shards, Duration.ZERO, Duration.ZERO);
+        new HostHealth(
+            context.getBean(RaftHost.class),
+            shards.catalog(),
+            shards,
+            Duration.ZERO,
+            Duration.ZERO);
     try {
       var unused = shards.catalog().takeSnapshot();
       await(() -> availability.getLivenessState() == LivenessState.BROKEN);

@@ -54,7 +54,25 @@ public final class SimulationFailure extends AssertionError {
   }
 
   private static SeedResult withoutCluster(long seed, String violation) {
-    return new SeedResult(seed, violation, "0".repeat(16), 0, 0, 0, 0, 0, 0, 0, 0, new TreeMap<>(), new TreeSet<>(), List.of(), null, "", 0, new TreeMap<>());
+    return new SeedResult(
+        seed,
+        violation,
+        "0".repeat(16),
+        0,
+        0,
+        0,
+        0,
+        0,
+        0,
+        0,
+        0,
+        new TreeMap<>(),
+        new TreeSet<>(),
+        List.of(),
+        null,
+        "",
+        0,
+        new TreeMap<>());
   }
 
   private static Path write(SeedResult result, String preface) {

@@ -55,7 +55,23 @@ public record SimulationReport(
     SortedMap<Integer, Long> onTimeCalls) {
   /** No run yet. */
   public static final SimulationReport NONE =
-      new SimulationReport(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, new TreeMap<>(), new TreeMap<>(), 0, new TreeMap<>(), List.of(), new TreeMap<>());
+      new SimulationReport(
+          0,
+          0,
+          0,
+          0,
+          0,
+          0,
+          0,
+          0,
+          0,
+          0,
+          new TreeMap<>(),
+          new TreeMap<>(),
+          0,
+          new TreeMap<>(),
+          List.of(),
+          new TreeMap<>());
 
   public SimulationReport {
     faults = Collections.unmodifiableSortedMap(new TreeMap<>(faults));

@@ -8,7 +8,6 @@ import dev.balsa.raft.simulator.nemesis.FaultKind;
 import dev.balsa.raft.simulator.nemesis.Strike;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.util.EnumSet;
-import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 

@@ -5,7 +5,8 @@ import dev.balsa.raft.model.RequestId;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Asks a member for its wall clock and application version, or answers that. Sent only for replicated time or to raise the application version. The core ignores it.
+ * Asks a member for its wall clock and application version, or answers that. Sent only for
+ * replicated time or to raise the application version. The core ignores it.
  *
  * @param route sender and receiver
  * @param request names the poll; the answer repeats it

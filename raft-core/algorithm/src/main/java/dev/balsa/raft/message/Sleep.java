@@ -4,8 +4,8 @@ package dev.balsa.raft.message;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Stops or restarts the heartbeats of an idle group. Hosts exchange it; a {@code
- * RawNode} ignores it.
+ * Stops or restarts the heartbeats of an idle group. Hosts exchange it; a {@code RawNode} ignores
+ * it.
  *
  * @param route sender and receiver
  * @param term the sender's term

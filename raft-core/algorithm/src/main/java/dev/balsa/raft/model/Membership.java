@@ -115,7 +115,20 @@ public record Membership(
       boolean autoLeave,
       int featureLevel,
       Founding founding) {
-    this(id, members, voters, outgoingVoters, learners, learnersNext, autoLeave, featureLevel, founding, false, LeaseReads.OFF, 0, Branch.NONE);
+    this(
+        id,
+        members,
+        voters,
+        outgoingVoters,
+        learners,
+        learnersNext,
+        autoLeave,
+        featureLevel,
+        founding,
+        false,
+        LeaseReads.OFF,
+        0,
+        Branch.NONE);
   }
 
   /** A configuration without a founding id. */

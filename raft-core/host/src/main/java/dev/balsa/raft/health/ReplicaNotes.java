@@ -38,5 +38,4 @@ public record ReplicaNotes(
     Map<Long, FollowerFault> followerFaults,
     boolean isLoopIdle,
     boolean isFetchStalled,
-    String engine) {
-}
+    String engine) {}

@@ -4,19 +4,12 @@ package dev.balsa.raft.node;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.RaftConfig;
 import dev.balsa.raft.spi.CallTracer;
-import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.spi.Transport;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeMap;
 
 /**
  * The settings of a {@link RaftHost}; the same for all its groups. {@link #builder} makes them.
@@ -59,12 +52,20 @@ public final class NodeOptions {
     return values.heartbeatTicks;
   }
 
-  /** How long a proposal or read may wait for a leader and a quorum. It does not run while a command waits for a slow state machine, so a future can take much longer. */
+  /**
+   * How long a proposal or read may wait for a leader and a quorum. It does not run while a command
+   * waits for a slow state machine, so a future can take much longer.
+   */
   public Duration requestTimeout() {
     return values.requestTimeout;
   }
 
-  /** How many requests of this member's clients may be accepted and unanswered at a time, of all groups together; further ones are refused as overload. Where there are several groups, none may hold more than it leaves free for the others. As many reads that ask nobody ({@link RaftNode#readLocally}) have room besides. */
+  /**
+   * How many requests of this member's clients may be accepted and unanswered at a time, of all
+   * groups together; further ones are refused as overload. Where there are several groups, none may
+   * hold more than it leaves free for the others. As many reads that ask nobody ({@link
+   * RaftNode#readLocally}) have room besides.
+   */
   public int inboxCapacity() {
     return values.inboxCapacity;
   }
@@ -74,22 +75,40 @@ public final class NodeOptions {
     return values.inboxBytes;
   }
 
-  /** The largest command that may be proposed, in bytes; at most what the log ({@link LogEngine#maxEntryBytes}) and a message ({@link Transport#maxEntryBytesPerMessage}) take. A leader refuses what is over its own limit, also if another member forwards it. Before it is raised anywhere, log and transport have to take as much on all members: one whose log cannot take what the leader has appended stops. */
+  /**
+   * The largest command that may be proposed, in bytes; at most what the log ({@link
+   * LogEngine#maxEntryBytes}) and a message ({@link Transport#maxEntryBytesPerMessage}) take. A
+   * leader refuses what is over its own limit, also if another member forwards it. Before it is
+   * raised anywhere, log and transport have to take as much on all members: one whose log cannot
+   * take what the leader has appended stops.
+   */
   public int maxCommandBytes() {
     return values.maxCommandBytes;
   }
 
-  /** After how many applied entries a snapshot is taken; up to a quarter fewer, so that members do not all take theirs at once, and more if these entries have less than a quarter of the last snapshot's bytes. 0 for never: no automatic snapshots at all, whatever {@code snapshotEveryBytes} says and however full the disk is. {@link Long#MAX_VALUE} for snapshots by size only. Default 100,000. */
+  /**
+   * After how many applied entries a snapshot is taken; up to a quarter fewer, so that members do
+   * not all take theirs at once, and more if these entries have less than a quarter of the last
+   * snapshot's bytes. 0 for never: no automatic snapshots at all, whatever {@code
+   * snapshotEveryBytes} says and however full the disk is. {@link Long#MAX_VALUE} for snapshots by
+   * size only. Default 100,000.
+   */
   public long snapshotEvery() {
     return values.snapshotEvery;
   }
 
-  /** How many entries below a snapshot stay in the log, so that a member that lags a little needs no snapshot; fewer if they exceed {@code trailingBytes}. Default 10,000. */
+  /**
+   * How many entries below a snapshot stay in the log, so that a member that lags a little needs no
+   * snapshot; fewer if they exceed {@code trailingBytes}. Default 10,000.
+   */
   public long trailingEntries() {
     return values.trailingEntries;
   }
 
-  /** How many loops the groups are spread over, at least 1; more than one pays only with many groups and cores to spare. */
+  /**
+   * How many loops the groups are spread over, at least 1; more than one pays only with many groups
+   * and cores to spare.
+   */
   public int loops() {
     return values.loops;
   }
@@ -99,7 +118,11 @@ public final class NodeOptions {
     return values.logOnLoop;
   }
 
-  /** Whether the first loop's thread also applies: saves two hand-overs where the state machine is quick. What it says may take long, and snapshots, are left to another thread. All groups share it, and wait for the slowest; see {@link StateMachine}. */
+  /**
+   * Whether the first loop's thread also applies: saves two hand-overs where the state machine is
+   * quick. What it says may take long, and snapshots, are left to another thread. All groups share
+   * it, and wait for the slowest; see {@link StateMachine}.
+   */
   public boolean applyOnLoop() {
     return values.applyOnLoop;
   }
@@ -129,37 +152,64 @@ public final class NodeOptions {
     return values.maxUncommittedBytes;
   }
 
-  /** How many bytes of durable entries all groups together keep in memory, for members that lag a little: each has an equal share, but at least 16 KiB if there is as much. What is not in memory is read from the log. */
+  /**
+   * How many bytes of durable entries all groups together keep in memory, for members that lag a
+   * little: each has an equal share, but at least 16 KiB if there is as much. What is not in memory
+   * is read from the log.
+   */
   public long entryCacheBytes() {
     return values.entryCacheBytes;
   }
 
-  /** After how many bytes of applied entries, of all groups together, snapshots are taken, at least 1; up to a quarter fewer. A group also waits until its entries have half the bytes of its last snapshot. Default 64 MiB; see {@code docs/5-reference/configuration.md}. */
+  /**
+   * After how many bytes of applied entries, of all groups together, snapshots are taken, at least
+   * 1; up to a quarter fewer. A group also waits until its entries have half the bytes of its last
+   * snapshot. Default 64 MiB; see {@code docs/5-reference/configuration.md}.
+   */
   public long snapshotEveryBytes() {
     return values.snapshotEveryBytes;
   }
 
-  /** How many bytes of trailing entries all groups together keep, at least 0. For a live follower that lags further, a leader keeps up to {@code snapshotEveryBytes} more, or the size of the group's snapshot if that is larger. Default 16 MiB. */
+  /**
+   * How many bytes of trailing entries all groups together keep, at least 0. For a live follower
+   * that lags further, a leader keeps up to {@code snapshotEveryBytes} more, or the size of the
+   * group's snapshot if that is larger. Default 16 MiB.
+   */
   public long trailingBytes() {
     return values.trailingBytes;
   }
 
-  /** How many threads run the state machines of all groups, at least 1. With more than one, a slow group does not hold up the others, and state machines of different groups run at the same time. More than one excludes {@code applyOnLoop}. Default 1. */
+  /**
+   * How many threads run the state machines of all groups, at least 1. With more than one, a slow
+   * group does not hold up the others, and state machines of different groups run at the same time.
+   * More than one excludes {@code applyOnLoop}. Default 1.
+   */
   public int applyThreads() {
     return values.applyThreads;
   }
 
-  /** After how many ticks without activity a group stops sending heartbeats of its own, on a host with several groups; 0 for never. Needs {@code preVote}, {@code checkQuorum} and a transport that {@linkplain dev.balsa.raft.spi.Transport#carriesSleepMessages() carries the messages}. Default 20. */
+  /**
+   * After how many ticks without activity a group stops sending heartbeats of its own, on a host
+   * with several groups; 0 for never. Needs {@code preVote}, {@code checkQuorum} and a transport
+   * that {@linkplain dev.balsa.raft.spi.Transport#carriesSleepMessages() carries the messages}.
+   * Default 20.
+   */
   public int sleepAfterTicks() {
     return values.sleepAfterTicks;
   }
 
-  /** Whether this host transfers leadership to spread the leaders of its groups evenly. Default false. */
+  /**
+   * Whether this host transfers leadership to spread the leaders of its groups evenly. Default
+   * false.
+   */
   public boolean balanceLeaders() {
     return values.balanceLeaders;
   }
 
-  /** See {@link RaftConfig}; 0 disables the check. Default -1, which stands for twice {@code electionTicks}. */
+  /**
+   * See {@link RaftConfig}; 0 disables the check. Default -1, which stands for twice {@code
+   * electionTicks}.
+   */
   public int diskStallTicks() {
     return values.diskStallTicks;
   }
@@ -174,47 +224,79 @@ public final class NodeOptions {
     return values.maxInflightBytes;
   }
 
-  /** How fast all groups together fetch the files of durable state machines' checkpoints; 0 for no limit. Default 0. */
+  /**
+   * How fast all groups together fetch the files of durable state machines' checkpoints; 0 for no
+   * limit. Default 0.
+   */
   public long checkpointBytesPerSecond() {
     return values.checkpointBytesPerSecond;
   }
 
-  /** Whether a member whose storage is corrupt, lost or an older copy repairs itself from its peers. Otherwise it stops with an exception. Default true. */
+  /**
+   * Whether a member whose storage is corrupt, lost or an older copy repairs itself from its peers.
+   * Otherwise it stops with an exception. Default true.
+   */
   public boolean repair() {
     return values.repair;
   }
 
-  /** How fast a member with {@code repair} reads its log and snapshots in the background to find corruption; 0 for never. Default 1 MiB. */
+  /**
+   * How fast a member with {@code repair} reads its log and snapshots in the background to find
+   * corruption; 0 for never. Default 1 MiB.
+   */
   public long scrubBytesPerSecond() {
     return values.scrubBytesPerSecond;
   }
 
-  /** Whether an unsafe schema or database option refuses a start, and a new cluster's typed groups use strict mode. A cluster that began without it needs {@link #adoptStrictMode}. Default true. */
+  /**
+   * Whether an unsafe schema or database option refuses a start, and a new cluster's typed groups
+   * use strict mode. A cluster that began without it needs {@link #adoptStrictMode}. Default true.
+   */
   public boolean strict() {
     return values.strict;
   }
 
-  /** How often the leader of a typed group has its replicas compared, at most 365 days; zero for never. Default 6 hours. */
+  /**
+   * How often the leader of a typed group has its replicas compared, at most 365 days; zero for
+   * never. Default 6 hours.
+   */
   public Duration stateCheckInterval() {
     return values.stateCheckInterval;
   }
 
-  /** How many commands a typed group may skip by itself in any minute, when {@code apply} has thrown for them on every member; 0 to 1,000. It must be set on all members. Default 0, with which the group halts; see {@code docs/3-build/failures.md#halts}. */
+  /**
+   * How many commands a typed group may skip by itself in any minute, when {@code apply} has thrown
+   * for them on every member; 0 to 1,000. It must be set on all members. Default 0, with which the
+   * group halts; see {@code docs/3-build/failures.md#halts}.
+   */
   public int automaticSkipsPerMinute() {
     return values.automaticSkipsPerMinute;
   }
 
-  /** The least time between the additional state checks of a group that has new commands and a small state, at most 365 days; zero for none. Default 1 minute; see {@code docs/3-build/failures.md#early-checks}. */
+  /**
+   * The least time between the additional state checks of a group that has new commands and a small
+   * state, at most 365 days; zero for none. Default 1 minute; see {@code
+   * docs/3-build/failures.md#early-checks}.
+   */
   public Duration earlyStateCheckInterval() {
     return values.earlyStateCheckInterval;
   }
 
-  /** This host's failure domain, such as {@code eu-west-1a}: up to 63 letters, digits, dots, hyphens and underscores, of any case. The host publishes it as its {@link Member#zone}. Default empty, for none; see {@code docs/4-operate/zones-and-regions.md}. */
+  /**
+   * This host's failure domain, such as {@code eu-west-1a}: up to 63 letters, digits, dots, hyphens
+   * and underscores, of any case. The host publishes it as its {@link Member#zone}. Default empty,
+   * for none; see {@code docs/4-operate/zones-and-regions.md}.
+   */
   public String zone() {
     return values.zone;
   }
 
-  /** The zones in which leaders should run, the best first; the same on all hosts. The host keeps its own {@linkplain Member#priority priority} in every group at its zone's rank, counted from the end, or at 0 if its zone is not listed. So {@code ["none"]} resets it. Default empty, which leaves priorities as they are. */
+  /**
+   * The zones in which leaders should run, the best first; the same on all hosts. The host keeps
+   * its own {@linkplain Member#priority priority} in every group at its zone's rank, counted from
+   * the end, or at 0 if its zone is not listed. So {@code ["none"]} resets it. Default empty, which
+   * leaves priorities as they are.
+   */
   public List<String> leaderZones() {
     return values.leaderZones;
   }

@@ -129,7 +129,8 @@ final class OptionValues implements Cloneable {
         "name each zone once, or give 'none' alone (leaderZones=" + leaderZones + ")");
     Objects.requireNonNull(slowThreshold, "slowThreshold");
     require(
-        slowThreshold.compareTo(Duration.ofMillis(1)) >= 0 && slowThreshold.compareTo(MAX_TIMEOUT) <= 0,
+        slowThreshold.compareTo(Duration.ofMillis(1)) >= 0
+            && slowThreshold.compareTo(MAX_TIMEOUT) <= 0,
         "slowThreshold",
         "slowThreshold must be 1 ms to 365 days (slowThreshold=" + slowThreshold + ")");
     requireTimeLimit("maxQueryTime", maxQueryTime);

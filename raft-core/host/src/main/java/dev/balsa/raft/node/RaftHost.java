@@ -320,8 +320,9 @@ public final class RaftHost implements AutoCloseable {
    * the replicas have changed since the plan, and with {@link OutcomeUnknownException} if the
    * source fails or stops answering.
    *
-   * <p>An unreachable voter that returns takes the recovered state, as a learner. It keeps its own if it has gone on to accept writes since the recovery, until you
-   * call {@link RaftNode#replaceState} on it.
+   * <p>An unreachable voter that returns takes the recovered state, as a learner. It keeps its own
+   * if it has gone on to accept writes since the recovery, until you call {@link
+   * RaftNode#replaceState} on it.
    */
   public CompletableFuture<Founding> recover(RecoveryPlan plan) {
     return host.recovery().recover(plan);
@@ -383,8 +384,7 @@ public final class RaftHost implements AutoCloseable {
    * Asks these hosts about their replicas of a group, which need not run here. Returns one line for
    * each host whose replica is missing, halted, failed, odd, under repair, out of disk space or far
    * behind in applying, or that does not answer within a request timeout. Hosts that are not
-   * {@linkplain #isReachable reachable} are left out. For any
-   * thread.
+   * {@linkplain #isReachable reachable} are left out. For any thread.
    */
   public CompletableFuture<Map<Long, String>> unhealthyReplicas(long group, Set<Long> hosts) {
     return host.recovery().unhealthy(group, hosts);
@@ -595,8 +595,9 @@ public final class RaftHost implements AutoCloseable {
     /**
      * For tests of upgrades: the host supports no higher feature level, like an older release. It
      * reports this level to its peers, founds groups at no higher one, prevents a raise beyond it,
-     * and does not start a group that is above it. With a limit below 8, it writes the rules of that
-     * level into the log, and hosts without the limit refuse it. The default is {@link #supportedFeatureLevel}.
+     * and does not start a group that is above it. With a limit below 8, it writes the rules of
+     * that level into the log, and hosts without the limit refuse it. The default is {@link
+     * #supportedFeatureLevel}.
      *
      * @throws InvalidOptionException unless the level is 0 to {@link #supportedFeatureLevel}
      */

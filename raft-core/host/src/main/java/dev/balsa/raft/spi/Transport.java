@@ -293,9 +293,7 @@ public interface Transport extends AutoCloseable {
       WITHDRAWN
     }
 
-    /**
-     * The level of a peer whose transport does not carry it. Such a peer is refused.
-     */
+    /** The level of a peer whose transport does not carry it. Such a peer is refused. */
     public static final int UNKNOWN_FEATURE_LEVEL = -1;
 
     /** Copies the lists. */
@@ -313,7 +311,18 @@ public interface Transport extends AutoCloseable {
         long bootMark,
         String address,
         int featureLevel) {
-      this(clusterId, from, to, bootEpoch, bootMark, address, featureLevel, false, List.of(), Stage.UNKNOWN, List.of());
+      this(
+          clusterId,
+          from,
+          to,
+          bootEpoch,
+          bootMark,
+          address,
+          featureLevel,
+          false,
+          List.of(),
+          Stage.UNKNOWN,
+          List.of());
     }
 
     /** What this member, with that listener, says when it looks for {@code to}. */

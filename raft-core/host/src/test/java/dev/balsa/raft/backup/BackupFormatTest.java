@@ -55,7 +55,22 @@ class BackupFormatTest {
   }
 
   private static BackupPart part(long group, int files, long bytes, Optional<List<Long>> shards) {
-    return new BackupPart(group, -2, 40, TIME, 3, 2, LeaseReads.OFF, shards.isEmpty(), files, bytes, shards, List.of(), BackupPart.Source.UNKNOWN, 0, "");
+    return new BackupPart(
+        group,
+        -2,
+        40,
+        TIME,
+        3,
+        2,
+        LeaseReads.OFF,
+        shards.isEmpty(),
+        files,
+        bytes,
+        shards,
+        List.of(),
+        BackupPart.Source.UNKNOWN,
+        0,
+        "");
   }
 
   private static Image database(long group, Map<String, String> files) {

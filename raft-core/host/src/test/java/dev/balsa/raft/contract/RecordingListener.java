@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.contract;
 
+import dev.balsa.raft.node.RaftHost;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.message.Message;
@@ -53,6 +54,11 @@ public final class RecordingListener implements Listener {
   @Override
   public void onMessage(long group, Message message) {
     messages.add(new Received(group, message));
+  }
+
+  @Override
+  public int featureLevel() {
+    return RaftHost.supportedFeatureLevel();
   }
 
   @Override

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.contract;
 
-import dev.balsa.raft.node.RaftHost;
 import static dev.balsa.raft.contract.RecordingListener.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -16,6 +15,7 @@ import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.spi.Introduction;
 import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.Transport;
@@ -376,7 +376,14 @@ public abstract class TransportContract {
     awaitConnected(1, 2);
     assertThat(two.handshakes)
         .containsOnly(
-            new Handshake(CLUSTER, new MemberId(1, 10), new MemberId(2, 0), 1, -1, address, RaftHost.supportedFeatureLevel()));
+            new Handshake(
+                CLUSTER,
+                new MemberId(1, 10),
+                new MemberId(2, 0),
+                1,
+                -1,
+                address,
+                RaftHost.supportedFeatureLevel()));
   }
 
   /** One that it does not send to as well: who it was when it connected may be out of date. */

@@ -35,10 +35,10 @@ final class DirectNetwork {
         }
       }
 
-    @Override
-    public boolean carriesMemberQueries() {
-      return true;
-    }
+      @Override
+      public boolean carriesMemberQueries() {
+        return true;
+      }
 
       @Override
       public void flush() {}

@@ -1,24 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Proxy;
-import dev.balsa.raft.spi.LogEngine;
-import dev.balsa.raft.contract.MemoryTransport;
-import org.junit.jupiter.params.provider.CsvSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.contract.MemoryTransport;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.Refusal.Reason;
 import dev.balsa.raft.model.SnapshotMetadata;
-import dev.balsa.raft.spi.Transport.Handshake;
-import java.util.List;
+import dev.balsa.raft.spi.LogEngine;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The feature level of new, mixed and upgraded clusters. */
@@ -88,7 +86,8 @@ class FeatureLevelRaiseTest {
 
     long id = cluster.follower().id;
     restart(id, PREVIOUS);
-    assertThat(OutcomeTest.failure(raise())).hasMessageContaining(id + " supports level " + PREVIOUS);
+    assertThat(OutcomeTest.failure(raise()))
+        .hasMessageContaining(id + " supports level " + PREVIOUS);
     restart(id, NEWEST);
     assertThat(raise().join().featureLevel()).isEqualTo(NEWEST);
 

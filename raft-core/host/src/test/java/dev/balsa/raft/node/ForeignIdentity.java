@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
-import dev.balsa.raft.spi.DirectoryState;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.IndexRange;
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.spi.DirectoryState;
 import dev.balsa.raft.spi.GroupWrite;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.LogIdentity;

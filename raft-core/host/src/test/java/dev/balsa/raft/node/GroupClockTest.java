@@ -63,6 +63,11 @@ class GroupClockTest {
     public void onMessage(long group, Message message) {}
 
     @Override
+    public int featureLevel() {
+      return RaftHost.supportedFeatureLevel();
+    }
+
+    @Override
     public void onUnreachable(long peer) {}
 
     @Override

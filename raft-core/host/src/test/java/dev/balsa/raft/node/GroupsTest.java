@@ -136,6 +136,7 @@ class GroupsTest {
         RaftHost.manualBuilder(() -> 0)
             .storage(new ForeignIdentity(disk, new LogIdentity(77, new MemberId(1, 666), 1)))
             .transport(network.transport("here"))
+            .options(options -> options.repair(false))
             .build();
     assertThatThrownBy(() -> foreign.group(1, new Tally(), null))
         .isInstanceOf(IllegalStateException.class)

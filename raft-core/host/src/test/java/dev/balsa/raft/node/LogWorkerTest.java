@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
+import dev.balsa.raft.spi.DirectoryState;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.contract.MemoryLogEngine;
@@ -40,6 +41,16 @@ class LogWorkerTest {
 
     Stepwise(long id) {
       memory = new MemoryLogEngine(new LogIdentity(5, new MemberId(id, 1), 1));
+    }
+
+    @Override
+    public DirectoryState directoryState() {
+      return memory.directoryState();
+    }
+
+    @Override
+    public void store(DirectoryState state) throws IOException {
+      memory.store(state);
     }
 
     @Override

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.contract.MemoryLogEngine;
 import dev.balsa.raft.message.AppendEntriesResponse;
-import dev.balsa.raft.message.Message;
-import dev.balsa.raft.message.Replacement;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
@@ -14,7 +12,6 @@ import dev.balsa.raft.model.PeerViolation;
 import dev.balsa.raft.node.RepairStatus.Phase;
 import dev.balsa.raft.spi.DirectoryState;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;

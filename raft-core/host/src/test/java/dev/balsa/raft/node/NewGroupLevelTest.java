@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
-import dev.balsa.raft.message.RequestVote;
-import java.util.HashSet;
-import java.util.Set;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.message.RequestVote;
 import dev.balsa.raft.message.StartNotice;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** A new group starts at the lowest of its founders' highest feature levels in use. */
 class NewGroupLevelTest {

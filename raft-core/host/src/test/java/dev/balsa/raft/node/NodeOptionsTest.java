@@ -7,10 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.context.HostSettings;
-import java.lang.reflect.RecordComponent;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Settings that are made one after the other. */

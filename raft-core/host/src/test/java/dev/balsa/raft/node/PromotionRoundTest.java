@@ -3,7 +3,6 @@ package dev.balsa.raft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;

@@ -34,10 +34,10 @@ public class SilentTransport implements Transport {
   @Override
   public void send(long group, Message message) {}
 
-    @Override
-    public boolean carriesMemberQueries() {
-      return true;
-    }
+  @Override
+  public boolean carriesMemberQueries() {
+    return true;
+  }
 
   @Override
   public void flush() {}

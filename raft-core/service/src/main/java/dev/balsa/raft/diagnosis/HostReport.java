@@ -260,15 +260,14 @@ public final class HostReport {
     return host;
   }
 
-  /**
-   * The host's release of Balsa, such as {@code 0.1.0-SNAPSHOT preview 13 commit 0123456789ab}.
-   */
+  /** The host's release of Balsa, such as {@code 0.1.0-SNAPSHOT preview 13 commit 0123456789ab}. */
   public Optional<String> release() {
     return releases.stream().map(ReleaseReport::balsa).findFirst();
   }
 
   /**
-   * The highest application version that the host's code supports. It is empty if the host runs no group.
+   * The highest application version that the host's code supports. It is empty if the host runs no
+   * group.
    */
   public Optional<Integer> supportedVersion() {
     return releases.stream().map(ReleaseReport::supportedVersion).filter(v -> v > 0).findFirst();

@@ -9,7 +9,6 @@ import static dev.balsa.raft.diagnosis.ProblemKind.REPAIRING;
 import static dev.balsa.raft.diagnosis.ProblemKind.TOO_FEW_REPLICAS;
 import static dev.balsa.raft.diagnosis.ProblemKind.TWO_FOUNDINGS;
 import static dev.balsa.raft.diagnosis.ProblemKind.UNEXPECTED_REPLICA;
-import static dev.balsa.raft.model.GatedFeature.CHOSEN_GROUP_SIZES;
 
 import dev.balsa.raft.diagnosis.Step.Action;
 import dev.balsa.raft.model.Founding;

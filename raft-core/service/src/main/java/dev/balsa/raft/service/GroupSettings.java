@@ -13,12 +13,13 @@ import org.jspecify.annotations.NullMarked;
  * member is down. In a new group, commands wait for the settings for up to ten election timeouts,
  * and a majority then decides. A strict cluster's first group waits for every founder.
  *
- * @param isRecorded whether the log has stated any settings. From then
- *     on {@code apply} can {@linkplain RejectedException#of reject} a command
+ * @param isRecorded whether the log has stated any settings. From then on {@code apply} can
+ *     {@linkplain RejectedException#of reject} a command
  * @param isStrict whether strict mode is on, as it is in a new cluster. It is never turned off
  * @param schemaSteps the {@linkplain TypedMachine#schemaFingerprints fingerprints} of the schema
  *     that the members have agreed on
- * @param featureLevel the feature level that the log has stated. It is 0 for the entries of an older release that logged none. It never falls
+ * @param featureLevel the feature level that the log has stated. It is 0 for the entries of an
+ *     older release that logged none. It never falls
  * @param keepsSqlConversions whether the group had rows before it became strict. It then binds and
  *     reads SQL values as it did outside strict mode, so that those rows keep their meaning
  */

@@ -3,7 +3,6 @@ package dev.balsa.raft.service;
 
 import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.RaftException;
-import dev.balsa.raft.node.RefusedException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;

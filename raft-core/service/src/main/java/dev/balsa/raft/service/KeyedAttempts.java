@@ -1,25 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-
 import dev.balsa.raft.load.Origin;
-import dev.balsa.raft.model.Membership;
-import dev.balsa.raft.model.Refusal;
-import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.RaftNode;
-import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.spi.MachineControl.CheckedEntry;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The attempts of one {@link TypedClient#proposeOnce} call. Each carries a fence, so that the
- * table rejects it if its key may have expired during the call. The first needs one too: it can
- * be delayed until a retry has run and its key has expired.
+ * The attempts of one {@link TypedClient#proposeOnce} call. Each carries a fence, so that the table
+ * rejects it if its key may have expired during the call. The first needs one too: it can be
+ * delayed until a retry has run and its key has expired.
  *
  * <p><b>Threads.</b> As {@link Call}.
  *

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import dev.balsa.raft.model.GatedFeature;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.NullMarked;
 
 /**

@@ -9,7 +9,6 @@ import dev.balsa.raft.load.Overload;
 import dev.balsa.raft.load.SessionWindow;
 import dev.balsa.raft.load.Source;
 import dev.balsa.raft.model.Refusal;
-import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftNode;
@@ -303,8 +302,9 @@ public final class TypedClient<C, R> {
   }
 
   /**
-   * Opens a session whose commands are applied in the order of their calls, with retries. The session gives up when its oldest command has had no result for the
-   * {@linkplain #withRetryTime retry time}, or when none of this client's members runs.
+   * Opens a session whose commands are applied in the order of their calls, with retries. The
+   * session gives up when its oldest command has had no result for the {@linkplain #withRetryTime
+   * retry time}, or when none of this client's members runs.
    */
   public CompletableFuture<OrderedSession<C, Applied<R>>> openOrderedSession() {
     AtomicReference<RaftNode<?>> opener = new AtomicReference<>();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
+
 import static dev.balsa.raft.model.GatedFeature.SHARD_INVENTORIES;
 
 import dev.balsa.raft.model.Member;
@@ -65,7 +66,23 @@ final class Administration {
   <T extends @Nullable Object> CompletableFuture<T> withInventory(
       Consumer<Dispatcher.Task<T>> step) {
     return this.<T>whenCurrent(
-        task -> task.await(Dispatcher.NO_SHARD, cluster::keepsInventory, () -> step.accept(task)));
+        task -> {
+          BooleanSupplier timeout = cluster.timeout();
+          task.await(
+              Dispatcher.NO_SHARD,
+              () -> isLifted(timeout.getAsBoolean()),
+              () -> step.accept(task));
+        });
+  }
+
+  private boolean isLifted(boolean isOverdue) {
+    int level = cluster.members().featureLevel();
+    if (isOverdue && !SHARD_INVENTORIES.isOn(level)) {
+      throw Catalog.invalid(
+          "this call needs feature level %s, and the catalog is at level %s; upgrade all hosts, which lifts it"
+              .formatted(SHARD_INVENTORIES.level(), level));
+    }
+    return cluster.keepsInventory();
   }
 
   /** Keyed, so that a delayed attempt cannot start the operation a second time. */

@@ -97,7 +97,22 @@ final class CatalogBackup {
     }
     Status status = cluster.node().status();
     BackupPart part =
-        new BackupPart(ShardConstants.CATALOG_GROUP, cluster.host().clusterId(), status.hardState().commit(), Instant.ofEpochMilli(cluster.node().clock().epochMillis()), status.membership().featureLevel(), cluster.node().applicationVersion(), status.membership().leaseReads(), false, 1, out.size(), Optional.of(withData(cluster.catalog())), List.of(), sourceOf(cluster, status.membership().originId()), 0, "");
+        new BackupPart(
+            ShardConstants.CATALOG_GROUP,
+            cluster.host().clusterId(),
+            status.hardState().commit(),
+            Instant.ofEpochMilli(cluster.node().clock().epochMillis()),
+            status.membership().featureLevel(),
+            cluster.node().applicationVersion(),
+            status.membership().leaseReads(),
+            false,
+            1,
+            out.size(),
+            Optional.of(withData(cluster.catalog())),
+            List.of(),
+            sourceOf(cluster, status.membership().originId()),
+            0,
+            "");
     return new GroupImage() {
       @Override
       public BackupPart part() {

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 record LeftoverCalls(Cluster cluster, Administration calls) {
   List<UnexpectedReplica> list() {
     return cluster.catalog().inventories.keySet().stream()
-            .flatMap(id -> cluster.unexpected(id).stream())
-            .toList();
+        .flatMap(id -> cluster.unexpected(id).stream())
+        .toList();
   }
 
   CompletableFuture<@Nullable Void> discard(long id, long host) {
@@ -39,7 +39,8 @@ record LeftoverCalls(Cluster cluster, Administration calls) {
   }
 
   CompletableFuture<ShardInfo> reinstate(long id, long host) {
-    return calls.withInventory(task -> {
+    return calls.withInventory(
+        task -> {
           Leftover leftover = require(id, host);
           if (leftover.verdict().deletes() || leftover.copy().last().index() == 0) {
             throw Catalog.invalid(
@@ -74,7 +75,7 @@ record LeftoverCalls(Cluster cluster, Administration calls) {
     if (leftover == null) {
       throw Catalog.invalid(
           "host %s has reported no unexpected replica of shard %s; see unexpectedReplicas"
-.formatted(host, id));
+              .formatted(host, id));
     }
     return leftover;
   }

@@ -1,14 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
-import static dev.balsa.raft.model.GatedFeature.SHARD_INVENTORIES;
 
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.StoredLog;
-import dev.balsa.raft.shard.Leftover.Verdict;
 import dev.balsa.raft.shard.ShardInfo.Phase;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
-import static dev.balsa.raft.model.GatedFeature.CHOSEN_GROUP_SIZES;
 
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Member;
@@ -27,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 record Resizing(Cluster cluster, Administration calls) {
   CompletableFuture<ShardInfo> resize(long id, List<Long> hosts) {
     Catalog catalog = cluster.catalog();
-    return calls.withInventory(task -> {
+    return calls.withInventory(
+        task -> {
           Placement shard = catalog.live(id);
           List<Long> before = shard.replicas();
           requireHosts("shard " + id, hosts);
@@ -102,7 +102,8 @@ record Resizing(Cluster cluster, Administration calls) {
   }
 
   CompletableFuture<@Nullable Void> setCatalogVoters(List<Long> hosts) {
-    return calls.<@Nullable Void>withInventory((Dispatcher.Task<@Nullable Void> task) -> {
+    return calls.<@Nullable Void>withInventory(
+        (Dispatcher.Task<@Nullable Void> task) -> {
           requireHosts("the catalog", hosts);
           List<Long> added = hosts.stream().filter(id -> !cluster.members().isVoter(id)).toList();
           calls.whenReachable(

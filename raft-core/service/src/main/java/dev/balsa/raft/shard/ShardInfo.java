@@ -47,8 +47,8 @@ public record ShardInfo(
     DELETED,
     /**
      * No host of the placement has the shard's data. It ends when a replica returns or is
-     * {@linkplain Shards#reinstateReplica reinstated}. Reported also for
-     * an {@linkplain Shards#unfinishedCopies unfinished copy}.
+     * {@linkplain Shards#reinstateReplica reinstated}. Reported also for an {@linkplain
+     * Shards#unfinishedCopies unfinished copy}.
      */
     LOST
   }

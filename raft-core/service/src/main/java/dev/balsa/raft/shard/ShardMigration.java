@@ -54,8 +54,7 @@ final class ShardMigration {
   boolean isServiceNew() {
     int supported = cluster.catalog().supportedVersion();
     return cluster.node().applicationVersion() < supported
-        && (isNeededFor(supported)
-            || (migrations != null && migrations.needsFirstRaise()))
+        && (isNeededFor(supported) || (migrations != null && migrations.needsFirstRaise()))
         && cluster.catalog().shards.values().stream().allMatch(ShardMigration::isNew);
   }
 

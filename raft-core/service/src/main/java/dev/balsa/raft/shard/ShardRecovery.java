@@ -95,7 +95,8 @@ record ShardRecovery(Cluster cluster, Administration calls) {
                   + id
                   + " needs the catalog, which has no leader; start its hosts, or recover the catalog first (no-quorum: run 'balsa-admin status', or see docs/4-operate/runbook.md#no-quorum)"));
     }
-    return calls.withInventory(task -> {
+    return calls.withInventory(
+        task -> {
           cluster.catalog().live(id);
           step.accept(task);
         });

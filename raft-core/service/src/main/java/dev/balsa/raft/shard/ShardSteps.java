@@ -232,8 +232,7 @@ final class ShardSteps {
   /** Whether the shard is below the catalog's version, and nothing is known to prevent a raise. */
   private boolean canRaise() {
     int version = cluster.node().applicationVersion();
-    return node.applicationVersion() < version
-        && !cluster.catalog().refusals.holds(id);
+    return node.applicationVersion() < version && !cluster.catalog().refusals.holds(id);
   }
 
   private @Nullable CompletableFuture<?> raise(Status status, ShardMigration migration) {
@@ -245,7 +244,7 @@ final class ShardSteps {
       return migration.next(version);
     }
     return node.proposeChecked(
-            CheckedEntry.of(machine.machineControl().orElseThrow().versionEntry(version)));
+        CheckedEntry.of(machine.machineControl().orElseThrow().versionEntry(version)));
   }
 
   private CompletableFuture<?> record(Status status) {

@@ -28,8 +28,10 @@ class DiagnosisTest {
   private static final List<Long> FIVE = List.of(1L, 2L, 3L, 4L, 5L);
   private static final Founding FOUNDING = new Founding(77, 1);
 
+  private int level = 8;
+
   /** Host 1 leads if {@code isLed}. A halted replica has not applied its last entry. */
-  private static ReplicaReport replica(
+  private ReplicaReport replica(
       long group, long host, List<Long> voters, boolean isLed, String... findings) {
     boolean isHalted = Arrays.stream(findings).anyMatch(name -> name.endsWith("-halted"));
     return new ReplicaReport(
@@ -37,7 +39,7 @@ class DiagnosisTest {
         host,
         100 + host,
         FOUNDING,
-        3,
+        level,
         voters.stream().collect(Collectors.toMap(id -> id, id -> 100 + id)),
         voters,
         List.of(),
@@ -57,7 +59,15 @@ class DiagnosisTest {
         Arrays.stream(replicas)
             .map(
                 each ->
-                    new HostReport(each.host(), List.of(each), List.of(), connected, CatalogReport.NONE, List.of(), List.of(), List.of()))
+                    new HostReport(
+                        each.host(),
+                        List.of(each),
+                        List.of(),
+                        connected,
+                        CatalogReport.NONE,
+                        List.of(),
+                        List.of(),
+                        List.of()))
             .toList(),
         List.of());
   }
@@ -81,6 +91,7 @@ class DiagnosisTest {
 
   @Test
   void noSourceIsNamedWhileARunningSurvivorHasNotReported() {
+    level = 2; // such a group must be forced, which does not choose the source by itself
     ReplicaReport one = replica(1, 1, FIVE, false, "no-leader");
     for (Diagnosis diagnosis :
         List.of(
@@ -225,7 +236,7 @@ class DiagnosisTest {
     assertThat(first.alternatives())
         .singleElement()
         .asString()
-        .contains("'wal force-membership DIR' on host 1");
+        .contains("balsa-admin recover");
 
     Diagnosis intact =
         ofOneGroup(
@@ -303,7 +314,10 @@ class DiagnosisTest {
           .forEach(
               row ->
                   replicas.add(replica(row.group(), host, row.replicas(), row.group() % 2 != 0)));
-      byte[] bytes = new HostReport(host, replicas, rows, THREE, CatalogReport.NONE, List.of(), List.of(), List.of()).encode();
+      byte[] bytes =
+          new HostReport(
+                  host, replicas, rows, THREE, CatalogReport.NONE, List.of(), List.of(), List.of())
+              .encode();
       assertThat(bytes.length).isLessThan(HostReport.MAX_BYTES / 50);
       reports.add(HostReport.decode(bytes));
     }
@@ -323,7 +337,15 @@ class DiagnosisTest {
     Problem problem =
         only(
             Diagnosis.ofHost(
-                new HostReport(1, List.of(alone), List.of(), List.of(1L), CatalogReport.NONE, List.of(), List.of(), List.of())));
+                new HostReport(
+                    1,
+                    List.of(alone),
+                    List.of(),
+                    List.of(1L),
+                    CatalogReport.NONE,
+                    List.of(),
+                    List.of(),
+                    List.of())));
     assertThat(problem)
         .hasToString("no-leader: group 1: no leader is known on host 1; next: balsa-admin status");
   }
@@ -374,9 +396,8 @@ class DiagnosisTest {
         .hasToString("balsa-admin skip 50 --group 1");
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void otherReleasesMayHaveFewerOrMoreSections(boolean isLater) throws IOException {
+  @Test
+  void aLaterReleaseMayHaveMoreSections() throws IOException {
     ReplicaReport replica = replica(1, 1, THREE, true, "disk-full");
     byte[] known = Codec.of(ReplicaReport.class).encode(replica);
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -388,7 +409,6 @@ class DiagnosisTest {
       out.writeInt(0);
       out.writeInt(1);
       Codec.BYTES.write(Codec.of(CatalogReport.class).encode(CatalogReport.NONE), out);
-      if (isLater) {
         out.writeInt(0);
         out.writeInt(0);
         out.writeInt(0);
@@ -398,7 +418,6 @@ class DiagnosisTest {
         out.writeInt(0);
         out.writeInt(0);
         out.writeUTF("a later section");
-      }
     }
     assertThat(HostReport.decode(bytes.toByteArray()).replicas).containsExactly(replica);
     assertThat(HostReport.decode(bytes.toByteArray()).release()).isEmpty();

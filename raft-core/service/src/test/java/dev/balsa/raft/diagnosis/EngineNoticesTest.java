@@ -9,7 +9,16 @@ import org.junit.jupiter.api.Test;
 
 class EngineNoticesTest {
   private static HostReport host(long id, String... engines) throws IOException {
-    HostReport report = new HostReport(id, List.of(), List.of(), List.of(), CatalogReport.NONE, List.of(), List.of(), List.of());
+    HostReport report =
+        new HostReport(
+            id,
+            List.of(),
+            List.of(),
+            List.of(),
+            CatalogReport.NONE,
+            List.of(),
+            List.of(),
+            List.of());
     report.engines.addAll(List.of(engines));
     return HostReport.decode(report.encode());
   }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import dev.balsa.raft.node.RaftHost;
 import static dev.balsa.raft.service.ReopenTest.plain;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,6 +11,7 @@ import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.OutcomeUnknownException;
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.spi.MachineControl.CheckedEntry;
 import java.io.IOException;

@@ -50,7 +50,7 @@ class GroupSettingsTest {
     early.forEach(call -> assertThat(group.await(call).value()).isEqualTo("true [7]"));
   }
 
-  /** Member 3 is down since the first commit, and the level is pending. */
+  /** Member 3 is down since the first commit. */
   private static Deployment withoutAFounder() {
     Deployment group = new Deployment();
     IDS.forEach(id -> group.start(id, STRICT));
@@ -61,15 +61,12 @@ class GroupSettingsTest {
     group.start(1, STRICT);
     group.start(2, STRICT);
     group.run(30_000);
-    assertThat(group.nodes.get(group.leader()).status().membership().isLevelPending()).isTrue();
     return group;
   }
 
   @Test
-  void aStrictFoundingServesOnceALostFounderIsRemoved() {
+  void aStrictFoundingServesWithoutAFounderThatItHasLost() {
     Deployment group = withoutAFounder();
-    group.await(
-        group.nodes.get(group.leader()).changeMembership(MembershipChange.none().remove(3)));
     assertThat(group.propose(group.leader(), "a")).isEqualTo("true [7]");
   }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import dev.balsa.raft.node.RaftHost;
 import static dev.balsa.raft.service.ReopenTest.plain;
 import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -15,6 +14,7 @@ import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftException;
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.TestCluster;

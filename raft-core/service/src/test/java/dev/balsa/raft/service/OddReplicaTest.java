@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import dev.balsa.raft.node.RaftHost;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.message.RepairRequest;
@@ -10,6 +9,7 @@ import dev.balsa.raft.message.Route;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.StateCheck;
 import dev.balsa.raft.spi.CheckControl.Findings;
@@ -144,7 +144,9 @@ class OddReplicaTest {
   void haltedLeaderReplacesNoVoter() {
     NodeOptions options =
         NodeOptions.builder().strict(true).replaceAfter(Duration.ofSeconds(3)).build();
-    group = new Group(null, id -> new Fragile.InMemory(id == 4), RaftHost.supportedFeatureLevel(), options);
+    group =
+        new Group(
+            null, id -> new Fragile.InMemory(id == 4), RaftHost.supportedFeatureLevel(), options);
     lead(2);
     group.addLearner(4);
     add(1);

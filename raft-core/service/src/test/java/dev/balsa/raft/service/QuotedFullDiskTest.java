@@ -30,7 +30,7 @@ class QuotedFullDiskTest {
         new Group(
             directory,
             id -> new Fragile.OnDisk(directory.resolve("db" + id), false),
-RaftHost.supportedFeatureLevel(),
+            RaftHost.supportedFeatureLevel(),
             NodeOptions.builder().strict(true).build());
     add(5);
     group.assertTotal(5);

@@ -71,7 +71,8 @@ class RecordedLevelTest {
     long leader = group.leader();
     group.propose((leader + offsetFromLeader - 1) % 3 + 1, "new");
     assertLevelsOfCommands(0, LOWEST);
-    assertThat(group.onEach(node -> node.status().membership().featureLevel())).containsOnly(LOWEST);
+    assertThat(group.onEach(node -> node.status().membership().featureLevel()))
+        .containsOnly(LOWEST);
 
     IDS.forEach(id -> group.deploy(id, PLAIN));
     assertLevelsOfCommands(0, LOWEST);

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import dev.balsa.raft.node.RaftHost;
 import static dev.balsa.raft.service.ReopenTest.plain;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.NodeState;
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.replay.ReplayCheck;
 import dev.balsa.raft.spi.MachineContext;
@@ -84,7 +84,12 @@ class ReplayCheckTest {
   }
 
   private void start(Function<Long, Total> machines) {
-    group = new Group(directory, machines, RaftHost.supportedFeatureLevel(), NodeOptions.builder().strict(true).build());
+    group =
+        new Group(
+            directory,
+            machines,
+            RaftHost.supportedFeatureLevel(),
+            NodeOptions.builder().strict(true).build());
   }
 
   private void startCached(boolean isShownInResult) {

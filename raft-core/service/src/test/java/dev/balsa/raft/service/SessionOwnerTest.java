@@ -2,13 +2,10 @@
 package dev.balsa.raft.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.node.HostMetrics;
 import dev.balsa.raft.node.Metric;
 import dev.balsa.raft.node.MetricVisitor;
-import dev.balsa.raft.node.NodeListener;
-import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.service.Session.Owner;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,8 +18,6 @@ import java.util.Random;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Limits per caller, and sessions that are bound to one. */
 class SessionOwnerTest {

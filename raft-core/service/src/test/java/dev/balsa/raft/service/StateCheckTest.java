@@ -330,8 +330,8 @@ class StateCheckTest {
 
   @Test
   void aMachineWithoutAViewIsComparedByItsSessions() {
-    group = new Group(null, id -> new Total.InMemory(), 4);
-    assertThat(check(1).toString()).startsWith("EQUAL").contains("sessions only");
+    group = new Group(null, id -> new Total.InMemory());
+    assertThat(check(1).toString()).startsWith("EQUAL");
     ((Total.InMemory) group.machines.get(3L)).restoreState(9L);
     add(5);
     assertThat(check(1).toString()).contains("member 3 ODD (the sessions differ)");

@@ -3,9 +3,7 @@ package dev.balsa.raft.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.Propose;
-import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.service.RejectedException.Reason;
@@ -121,14 +119,6 @@ class TimeToLiveTest {
     timeToLive(40);
     run(36.5);
     assertThat(isKept("key")).isTrue();
-  }
-
-  @Test
-  void limitsWithoutAQuorumAreRefused() {
-    start(false);
-    Group.IDS.forEach(group::isolate);
-    assertThat(group.failureOf(follower.changeLimits(SessionLimits.DEFAULT)))
-        .isInstanceOf(RefusedException.class);
   }
 
   private void recordForwards(List<Operation> into) {

@@ -4,7 +4,6 @@ package dev.balsa.raft.shard;
 import static dev.balsa.raft.shard.Hosts.SHARD;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.shard.ShardException.Reason;
 import java.util.List;
 import java.util.Set;

@@ -9,7 +9,6 @@ import dev.balsa.raft.message.MemberPoll;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
-import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.service.Applied;
 import java.time.Duration;
 import java.time.Instant;

@@ -546,7 +546,7 @@ class ShardBackupTest {
     hosts.assertRefused(
         hosts.on(host).restore(8, newer, Set.of(3L, 4L), named),
         ShardException.Reason.INVALID,
-        "this cluster has level 3");
+        "this cluster has level 8");
     hosts.assertRefused(
         hosts.on(host).restore(8, backup, Set.of(3L, 4L)),
         ShardException.Reason.INVALID,

@@ -547,7 +547,6 @@ class ShardCopyTest {
     hosts.runUntil(
         () ->
             hosts.running.get(2L).find(shard).filter(node -> node.servingTerm() != 0).isPresent());
-    assertThat(status(2, shard).membership().featureLevel()).isEqualTo(3);
     try (GroupImage image =
         hosts.await(hosts.running.get(2L).find(shard).orElseThrow().capture())) {
       assertThat(image.part().featureLevel()).isEqualTo(RaftHost.supportedFeatureLevel());

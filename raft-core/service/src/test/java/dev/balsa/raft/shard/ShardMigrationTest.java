@@ -5,7 +5,6 @@ import static dev.balsa.raft.shard.Hosts.FIRST;
 import static dev.balsa.raft.shard.Hosts.SHARD;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
@@ -15,7 +14,6 @@ import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.TypedClient;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

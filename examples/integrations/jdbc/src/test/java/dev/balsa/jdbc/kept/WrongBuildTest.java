@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc.kept;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.diagnosis.HostReport;
 import dev.balsa.raft.diagnosis.Problem;
 import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.diagnosis.Step;
@@ -13,15 +11,11 @@ import dev.balsa.raft.diagnosis.Step.Action;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.NodeOptions;
-import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.release.Builds.Build;
-import java.io.ByteArrayInputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.zip.InflaterInputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

@@ -111,8 +111,7 @@ final class ClientPort implements AutoCloseable {
 
   /** The service as clients reach it, over gRPC or the JSON gateway. */
   static ServerServiceDefinition guard(BindableService service, Door door) {
-    return AdmissionHandler.guard(
-        ServerInterceptors.intercept(service, door));
+    return AdmissionHandler.guard(ServerInterceptors.intercept(service, door));
   }
 
   /** The port of the first address, which is of interest if any free one was asked for. */

@@ -73,8 +73,7 @@ final class ClientServices {
             new LeaseService(context, terms, parts.leaseClock, parts.renewals, leaderWatch),
             new LockService(context, parts.watches.hub(), terms),
             new ElectionService(context, parts.watches.hub(), terms, leaderWatch),
-            new ClusterService(
-                    context, changes)
+            new ClusterService(context, changes)
                 .forwardingWith(new ChangeForwarder(transport, config.requestTimeout())),
             new MaintenanceService(context),
             new FeaturesService(context, node::raiseFeatureLevel),

@@ -5,7 +5,6 @@ import dev.balsa.examples.kv.auth.AuthConfig;
 import dev.balsa.examples.kv.server.membership.Url;
 import dev.balsa.examples.kv.settings.ServerOptions;
 import dev.balsa.examples.kv.tls.TlsConfig;
-import dev.balsa.raft.node.NodeOptions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -62,7 +61,7 @@ public record MemberConfig(
     long catchupEntries,
     AuthConfig auth,
     ServerOptions options) {
-/** How many bytes of entries stay in the log below a snapshot. */
+  /** How many bytes of entries stay in the log below a snapshot. */
   long trailingBytes() {
     return snapshotBytes / 4;
   }

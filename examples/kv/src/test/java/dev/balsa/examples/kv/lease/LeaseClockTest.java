@@ -155,7 +155,11 @@ class LeaseClockTest {
     List<byte[]> proposed = new ArrayList<>();
     List<CompletableFuture<Object>> futures = new ArrayList<>();
     Lessor lessor =
-        new Lessor(clock, id -> 0, () -> isLeader[0], command -> {
+        new Lessor(
+            clock,
+            id -> 0,
+            () -> isLeader[0],
+            command -> {
               proposed.add(command);
               futures.add(new CompletableFuture<>());
               return futures.get(futures.size() - 1);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server;
 
-import dev.balsa.examples.kv.auth.Passwords;
 import com.google.protobuf.ByteString;
+import dev.balsa.examples.kv.auth.Passwords;
 import dev.balsa.examples.kv.lease.Lessor;
 import dev.balsa.examples.kv.machine.KvError;
 import dev.balsa.examples.kv.machine.KvMachine;
@@ -131,7 +131,11 @@ public final class ServiceFixture implements AutoCloseable {
     leaderWatch = new LeaderWatch(() -> replica.status().leader() != 0, timer, ELECTION_MILLIS);
     timer.every(
         100,
-        new Lessor(parts.leaseClock, id -> 0, () -> replica.status().role() == RoleType.LEADER, replica::propose)
+        new Lessor(
+                parts.leaseClock,
+                id -> 0,
+                () -> replica.status().role() == RoleType.LEADER,
+                replica::propose)
             ::tick);
     LeaseTerms terms = new LeaseTerms(Duration.ofMillis(ELECTION_MILLIS), new Random(1)::nextLong);
     MemberChanges changes = new MemberChanges(context, timer, timer::nanos, Duration.ofSeconds(3));
@@ -152,9 +156,7 @@ public final class ServiceFixture implements AutoCloseable {
                 new LeaseService(context, terms, parts.leaseClock, parts.renewals, leaderWatch))
             .addService(new LockService(context, parts.watches.hub(), terms))
             .addService(new ElectionService(context, parts.watches.hub(), terms, leaderWatch))
-            .addService(
-                new ClusterService(
-                    context, changes))
+            .addService(new ClusterService(context, changes))
             .addService(new MaintenanceService(context))
             .addService(new AuthService(context, tokens, Runnable::run, Passwords.COST))
             .build();

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server;
 
-import dev.balsa.examples.kv.settings.Limits;
 import static dev.balsa.examples.kv.server.ServiceFixture.bytes;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -26,6 +25,7 @@ import dev.balsa.examples.kv.server.request.ManualTimer;
 import dev.balsa.examples.kv.server.request.Quota;
 import dev.balsa.examples.kv.server.request.Requests;
 import dev.balsa.examples.kv.server.request.ServiceContext;
+import dev.balsa.examples.kv.settings.Limits;
 import dev.balsa.examples.kv.store.KeyRange;
 import dev.balsa.examples.kv.store.State;
 import dev.balsa.raft.simulator.Chance;
@@ -91,7 +91,17 @@ final class SimulatedMember implements StateMachine<Result> {
     this.service = service;
     this.chance = chance;
     context =
-        new ServiceContext(1, 1, machine, replica, new Requests(replica, timer, timer::nanos, Duration.ofSeconds(7)), new Callers(machine::accounts, () -> 0, Duration.ZERO), new Quota(machine, Long.MAX_VALUE), parts.cleaner, Runnable::run, Limits.DEFAULTS);
+        new ServiceContext(
+            1,
+            1,
+            machine,
+            replica,
+            new Requests(replica, timer, timer::nanos, Duration.ofSeconds(7)),
+            new Callers(machine::accounts, () -> 0, Duration.ZERO),
+            new Quota(machine, Long.MAX_VALUE),
+            parts.cleaner,
+            Runnable::run,
+            Limits.DEFAULTS);
     SimulatedService.SETUP.forEach(change -> replica.propose(Command.of(change.build())).join());
     replica.isStalled = true;
     parts.onLeader(1);

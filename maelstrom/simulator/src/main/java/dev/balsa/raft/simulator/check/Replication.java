@@ -11,7 +11,6 @@ import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.trace.TraceEvent;
-import java.util.function.Predicate;
 
 /**
  * A leader goes by what its followers tell it (paper, section 5.3): it does not go back behind what

@@ -17,7 +17,6 @@ import dev.balsa.raft.simulator.coverage.Withheld;
 import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.simulator.time.Trace;
-import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.wal.sim.CrashMode;
 import dev.balsa.raft.wal.sim.IoObserver.Operation;
 import java.util.ArrayList;

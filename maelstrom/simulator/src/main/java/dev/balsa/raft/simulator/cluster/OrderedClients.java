@@ -42,8 +42,7 @@ final class OrderedClients {
 
   void maybeCallAt(ShardReplica at) {
     ShardReplica.Run run = at.run();
-    if (run == null
-        || random.oneIn(2)) {
+    if (run == null || random.oneIn(2)) {
       return;
     }
     Producer producer = producers.get(at.member.id());

@@ -14,7 +14,6 @@ import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.simulator.check.MemberLog;
 import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.check.Quorums;
-import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.Situation;
 import dev.balsa.raft.simulator.coverage.Withheld;
 import dev.balsa.raft.simulator.disk.DiskContents;

@@ -76,9 +76,7 @@ final class ShardClients {
           at,
           () -> run.node().read(run.state()::count),
           (count, failure) -> readAt.merge(at.member.id(), count == null ? 0 : now, Math::max));
-    } else if (sessions != null
-        && world.isOpen()
-        && !chance.oneIn(8)) {
+    } else if (sessions != null && world.isOpen() && !chance.oneIn(8)) {
       sessions.callAt(at);
     } else if (!at.promises().ledTerms().isEmpty() && chance.oneIn(4)) {
       writeFenced(at, run);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.host;
 
-import static dev.balsa.raft.model.GatedFeature.CHOSEN_GROUP_SIZES;
 
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
@@ -98,7 +97,9 @@ public final class LevelUpgrade {
     count("feature-level-" + older, 0);
     roundNanos = durationNanos / 8;
     Runnable first =
-        older < PREVIOUS || random.oneIn(2) ? this::upgrade : () -> deploy(NEWEST, () -> deploy(older, this::upgrade));
+        older < PREVIOUS || random.oneIn(2)
+            ? this::upgrade
+            : () -> deploy(NEWEST, () -> deploy(older, this::upgrade));
     cluster.scheduleIfOpen(random.between(roundNanos, 3 * roundNanos), first);
   }
 

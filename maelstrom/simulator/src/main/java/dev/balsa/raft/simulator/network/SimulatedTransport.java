@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.network;
 
-import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.HeartbeatResponse;
@@ -12,6 +11,7 @@ import dev.balsa.raft.message.MessageCodec;
 import dev.balsa.raft.message.StartNotice;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.time.Trace.InGroup;
 import dev.balsa.raft.spi.LogIdentity;
@@ -381,7 +381,14 @@ public final class SimulatedTransport implements Transport {
   public void acceptIdle(MemberId stranger) {
     world.trace().note("idle", id(), stranger.id(), stranger);
     listener.onHandshake(
-        new Handshake(self.clusterId(), stranger, self.member(), 1, 0, "stranger:7000", RaftHost.supportedFeatureLevel()));
+        new Handshake(
+            self.clusterId(),
+            stranger,
+            self.member(),
+            1,
+            0,
+            "stranger:7000",
+            RaftHost.supportedFeatureLevel()));
   }
 
   private void retryLater(long id, Peer peer) {

@@ -5,7 +5,6 @@ import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.simulator.lint.KeptJar;
 import dev.balsa.raft.spi.MachineControl;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 
 /**
  * What to correct after a failure before the raise. That depends on whether the machine's own code

@@ -107,10 +107,7 @@ public final class MemberStories extends Story {
                     "m" + leader.id() + " still takes no proposals"));
   }
 
-  /**
-   * majority-disks-full: the disks of a majority are full, and get room
-   * again.
-   */
+  /** majority-disks-full: the disks of a majority are full, and get room again. */
   public boolean fullMajority() {
     Runnable free = DiskFaults.majorityFull(world, chance);
     repairLater(free);

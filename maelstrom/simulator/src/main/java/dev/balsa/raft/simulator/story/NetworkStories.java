@@ -28,8 +28,7 @@ public final class NetworkStories extends Story {
   private static final long LONGEST_CONNECT_GAP = 10_000_000;
 
   /**
-   * leader-isolated: the leader is cut off, another takes over, and the first one
-   * is no trouble.
+   * leader-isolated: the leader is cut off, another takes over, and the first one is no trouble.
    */
   public void lostLeader(SimulatedMember<?> lost) {
     Runnable reconnect = NetworkFaults.isolate(world, lost);

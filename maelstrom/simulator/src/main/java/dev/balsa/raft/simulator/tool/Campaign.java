@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.tool;
 
-import java.util.List;
 import dev.balsa.raft.simulator.SeedResult;
 import dev.balsa.raft.simulator.SimulationReport;
 import java.io.IOException;
@@ -10,6 +9,7 @@ import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.SortedMap;
@@ -87,7 +87,23 @@ final class Campaign {
     cpuNanos = number(state, "cpuNanos");
     firstSeeds.putAll(numbers(state, FIRST_SEED));
     report =
-        new SimulationReport(number(state, "seeds"), number(state, "vacuous"), number(state, "events"), number(state, "virtualNanos"), number(state, "acknowledged"), number(state, "reads"), number(state, "refused"), number(state, "unknown"), number(state, "leaders"), number(state, "crashes"), numbers(state, FAULT), numbers(state, MARK), number(state, "uncheckedRejections"), new TreeMap<>(), List.of(), new TreeMap<>());
+        new SimulationReport(
+            number(state, "seeds"),
+            number(state, "vacuous"),
+            number(state, "events"),
+            number(state, "virtualNanos"),
+            number(state, "acknowledged"),
+            number(state, "reads"),
+            number(state, "refused"),
+            number(state, "unknown"),
+            number(state, "leaders"),
+            number(state, "crashes"),
+            numbers(state, FAULT),
+            numbers(state, MARK),
+            number(state, "uncheckedRejections"),
+            new TreeMap<>(),
+            List.of(),
+            new TreeMap<>());
   }
 
   private SortedMap<String, Long> numbers(Properties state, String prefix) throws IOException {

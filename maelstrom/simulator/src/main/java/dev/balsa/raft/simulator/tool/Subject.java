@@ -59,7 +59,10 @@ record Subject(Profile profile, long seed, Duration duration, @Nullable UserCode
     return isWide() ? profile.faults().wide().fromFeatureLevel(drawLevel()) : profile.faults();
   }
 
-  /** A third of those seeds start at an older feature level that has what their service needs, half of them at the previous one. */
+  /**
+   * A third of those seeds start at an older feature level that has what their service needs, half
+   * of them at the previous one.
+   */
   private int drawLevel() {
     SeededRandom random = SeededRandom.ofSeed(seed).fork("first feature level");
     int newest = RaftHost.supportedFeatureLevel();

@@ -90,35 +90,14 @@ class ReplicationTest extends PlayedCore {
     view.on(new TraceEvent.Committed(1));
     view.on(new TraceEvent.Applied(1));
     view.readMarksFrom(() -> List.of(new EntryId(1, index)), List::of);
-    checkers.replication().excuseCorruptLeaderIf(leader -> true);
     sendAfter(1);
     hearAfter(0);
     hearAfter(3 * ELECTION_TICKS);
   }
 
   @Test
-  void aCorruptEntryExcusesALeaderOnlyWhileTheFollowerNeedsIt() {
+  void aCorruptEntryExcusesNoLeader() {
     neglectWithCorrupt(1);
-    hearAfter(1);
-    hear(new AppendEntriesResponse(FROM_TWO, 1, false, 1, EntryId.ZERO));
-    breaks(Property.PROGRESS, () -> hearAfter(1));
-  }
-
-  @Test
-  void aCorruptEntryThatIsNotAppliedExcusesNoLeader() {
-    neglectWithCorrupt(2);
-    breaks(Property.PROGRESS, () -> hearAfter(1));
-  }
-
-  @Test
-  void aCorruptEntryExcusesNoLeaderThatCanAskItsPeers() {
-    neglectWithCorrupt(1);
-    hearAfter(1);
-    IdSet none = IdSet.EMPTY;
-    view.on(
-        new TraceEvent.Configured(
-            new Membership(
-                EntryId.ZERO, THREE.members(), THREE.voters(), none, none, none, false, 1)));
     breaks(Property.PROGRESS, () -> hearAfter(1));
   }
 

@@ -26,7 +26,25 @@ class TimedSearchTest {
   private final StringWriter out = new StringWriter();
 
   private static SeedResult result(long seed, String violation, String... marks) {
-    return new SeedResult(seed, violation, "", 1, 1, 1_000, 1_000, 0, 0, 5, 1, new TreeMap<>(), new TreeSet<>(List.of(marks)), List.of(), null, "", 0, new TreeMap<>());
+    return new SeedResult(
+        seed,
+        violation,
+        "",
+        1,
+        1,
+        1_000,
+        1_000,
+        0,
+        0,
+        5,
+        1,
+        new TreeMap<>(),
+        new TreeSet<>(List.of(marks)),
+        List.of(),
+        null,
+        "",
+        0,
+        new TreeMap<>());
   }
 
   private boolean searchFourSeeds(LongFunction<SeedResult> simulation) throws InterruptedException {

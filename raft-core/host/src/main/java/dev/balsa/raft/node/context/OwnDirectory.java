@@ -61,7 +61,11 @@ public final class OwnDirectory {
   private volatile Runnable proofSearch = () -> {};
 
   OwnDirectory(
-      LogEngine storage, boolean isRepairOn, Mailbox worker, Broadcast loops, EstablishedGroups established) {
+      LogEngine storage,
+      boolean isRepairOn,
+      Mailbox worker,
+      Broadcast loops,
+      EstablishedGroups established) {
     this.withdrawals = new Withdrawals(this, storage, established, loops);
     this.loops = loops;
     this.worker = worker;

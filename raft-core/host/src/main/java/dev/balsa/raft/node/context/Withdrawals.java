@@ -47,7 +47,8 @@ public final class Withdrawals {
   private final Map<Long, Permit> caughtUp = new ConcurrentHashMap<>();
   private volatile boolean supersedesOtherStarts;
 
-  Withdrawals(OwnDirectory directory, LogEngine storage, EstablishedGroups established, Broadcast loops) {
+  Withdrawals(
+      OwnDirectory directory, LogEngine storage, EstablishedGroups established, Broadcast loops) {
     this.directory = directory;
     this.storage = storage;
     this.established = established;

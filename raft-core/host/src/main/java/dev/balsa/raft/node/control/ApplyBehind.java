@@ -77,8 +77,7 @@ public final class ApplyBehind implements GroupPart {
 
   /** Programs call a member as soon as it has started, and rely on waiting for its replay. */
   private boolean mayCompare(Status status) {
-    return lag.hasReplayedOwnLog()
-        && status.membership().contains(status.leader());
+    return lag.hasReplayedOwnLog() && status.membership().contains(status.leader());
   }
 
   private void compareWithLeader(Status status, long now) {

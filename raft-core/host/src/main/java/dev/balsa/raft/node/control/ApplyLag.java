@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.control;
 
-import dev.balsa.raft.message.Message;
-import dev.balsa.raft.message.TimeoutNow;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.SoftState;

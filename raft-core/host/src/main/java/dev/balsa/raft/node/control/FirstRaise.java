@@ -10,7 +10,6 @@ import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
-import dev.balsa.raft.node.context.EstablishedGroups;
 import dev.balsa.raft.node.context.Poll;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.MachineControl;

@@ -8,7 +8,6 @@ import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.MigrationControl;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
-import java.util.function.LongToIntFunction;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -55,10 +54,7 @@ public final class MigrationPolls {
     }
   }
 
-  public MigrationPolls(
-      HostContext context,
-      MemberQueries queries,
-      MachineControl control) {
+  public MigrationPolls(HostContext context, MemberQueries queries, MachineControl control) {
     this.migrations = control.migrationControl().orElseThrow();
     this.control = control;
     this.queries = queries;

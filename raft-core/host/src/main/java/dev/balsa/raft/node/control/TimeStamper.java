@@ -105,8 +105,7 @@ public final class TimeStamper implements GroupPart {
   @Override
   public void onStatus(Status status) {
     time.observe();
-    if (announcedTerm != status.hardState().term()
-        && status.role() != RoleType.LEADER) {
+    if (announcedTerm != status.hardState().term() && status.role() != RoleType.LEADER) {
       Member leader = status.membership().member(status.leader());
       if (leader != null) {
         announcedTerm = status.hardState().term();

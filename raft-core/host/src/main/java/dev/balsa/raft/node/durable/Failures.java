@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.durable;
 
-import dev.balsa.raft.node.context.StorageFaults;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.DataFiles;

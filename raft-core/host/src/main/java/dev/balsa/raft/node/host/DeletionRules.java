@@ -10,7 +10,6 @@ import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.loop.GroupLoop;
 import dev.balsa.raft.node.storage.StoredConfigurations;
 import java.io.IOException;
-import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 

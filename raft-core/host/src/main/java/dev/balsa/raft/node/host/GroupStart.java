@@ -17,10 +17,10 @@ import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.PeerRefusalException;
 import dev.balsa.raft.node.apply.GroupMachine;
 import dev.balsa.raft.node.context.Addresses;
+import dev.balsa.raft.node.context.EstablishedGroups;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
-import dev.balsa.raft.node.context.EstablishedGroups;
 import dev.balsa.raft.node.loop.GroupLoop;
 import dev.balsa.raft.node.loop.HostLoop;
 import dev.balsa.raft.node.peers.PeerGate;
@@ -249,7 +249,8 @@ public final class GroupStart {
    * at an older level, however, may have run commands without any settings.
    */
   private static boolean isYoung(Membership members) {
-    return !EstablishedGroups.isEstablished(members) || STRICT_MODE_KEEPS_VALUES.isOn(members.featureLevel());
+    return !EstablishedGroups.isEstablished(members)
+        || STRICT_MODE_KEEPS_VALUES.isOn(members.featureLevel());
   }
 
   /** Once for each host. With shards, the first group is the catalog, which has their version. */

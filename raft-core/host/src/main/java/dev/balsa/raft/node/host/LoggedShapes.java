@@ -4,7 +4,6 @@ package dev.balsa.raft.node.host;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.model.IndexRange;
-import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.spi.CorruptDataException;

@@ -5,8 +5,8 @@ import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.model.RecoveredLog;
-import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.EstablishedGroups;
+import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.sched.HostLogger;
 import java.io.IOException;
 import java.util.List;
@@ -17,7 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Adds the stored groups that do not run to the host's {@link EstablishedGroups}. Without them, an upgraded host that starts a new group first would pass for a new host.
+ * Adds the stored groups that do not run to the host's {@link EstablishedGroups}. Without them, an
+ * upgraded host that starts a new group first would pass for a new host.
  *
  * <p><b>Threads.</b> The log worker; before the host has started, the one that starts groups.
  */

@@ -56,7 +56,8 @@ final class FaultStreak {
   boolean mayLeave(LeaderFault fault, Status status, long now) {
     int voters = status.membership().voters().size();
     Streak streak = streaks.get(fault.code);
-    int length = streak == null || now - streak.seenAt > RESET_STALLS * stallTicks ? 0 : streak.length;
+    int length =
+        streak == null || now - streak.seenAt > RESET_STALLS * stallTicks ? 0 : streak.length;
     streaks.put(fault.code, new Streak(length, now));
     if (fault != current || streak == null || now - streak.seenAt > stallTicks / 2) {
       current = fault;

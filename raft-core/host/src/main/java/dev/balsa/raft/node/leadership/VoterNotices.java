@@ -4,7 +4,6 @@ package dev.balsa.raft.node.leadership;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.control.MemberQueries;
-import dev.balsa.raft.spi.Transport;
 import java.nio.ByteBuffer;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.NullMarked;

@@ -5,7 +5,6 @@ import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.lease.ReadLease;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.ProposeResult;
-import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.apply.LeaseReader;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.peers;
 
-import static dev.balsa.raft.model.GatedFeature.WITHDRAWALS;
 
 import dev.balsa.raft.message.AppendEntriesResponse;
 import dev.balsa.raft.message.MemberQuery;
@@ -19,8 +18,6 @@ import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.Transport.Handshake.Stage;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
 
 /**

@@ -81,10 +81,10 @@ public final class FounderQueries implements GroupPart {
       rounds.put(query.from(), round);
     }
     for (long founder : round.awaited) {
-        Route route = new Route(status.self(), new MemberId(founder, 0));
-        context.transport.send(
-            status.group(), new Replacement(route, 0, Replacement.Kind.QUERY, query.replaces()));
-        context.transport.flush();
+      Route route = new Route(status.self(), new MemberId(founder, 0));
+      context.transport.send(
+          status.group(), new Replacement(route, 0, Replacement.Kind.QUERY, query.replaces()));
+      context.transport.flush();
     }
     maybeAnswer(round);
   }

@@ -107,11 +107,11 @@ public final class NewGroupCheck implements GroupPart {
   }
 
   private void ask(long host) {
-      Route route = new Route(context.identity.member(), new MemberId(host, 0));
-      // The incarnation asks for an answer also from a host that does not run the group.
-      long incarnation = route.from().incarnation();
-      context.transport.send(group, new Replacement(route, 0, Replacement.Kind.QUERY, incarnation));
-      context.transport.flush();
+    Route route = new Route(context.identity.member(), new MemberId(host, 0));
+    // The incarnation asks for an answer also from a host that does not run the group.
+    long incarnation = route.from().incarnation();
+    context.transport.send(group, new Replacement(route, 0, Replacement.Kind.QUERY, incarnation));
+    context.transport.flush();
   }
 
   private void onEmpty(Replacement report) {

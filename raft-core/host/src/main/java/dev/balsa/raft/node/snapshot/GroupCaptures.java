@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.snapshot;
 
-import static dev.balsa.raft.model.GatedFeature.GROUP_RECOVERY;
 
 import dev.balsa.raft.backup.BackupPart;
 import dev.balsa.raft.backup.FileSink;
 import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.backup.replay.LogFingerprint;
-import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.SnapshotMetadata;
@@ -17,7 +15,6 @@ import dev.balsa.raft.node.apply.SnapshotInput;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.HostContext;
-import dev.balsa.raft.node.context.EstablishedGroups;
 import dev.balsa.raft.node.durable.CheckpointFiles;
 import dev.balsa.raft.node.durable.DurableMachine;
 import dev.balsa.raft.node.durable.Failures;

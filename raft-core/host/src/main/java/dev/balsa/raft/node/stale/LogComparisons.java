@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.stale;
 
-import static dev.balsa.raft.model.GatedFeature.WITHDRAWALS;
 
 import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.message.Route;
@@ -136,7 +135,7 @@ public final class LogComparisons {
     Membership named = context.directory.hasFinding() ? Membership.NONE : rules.latestMembers();
     peers.introduceVoters(id, named);
     for (long host : hostsToAsk(rules, comparison)) {
-        comparison.poll.ask(new MemberId(host, peers.reports().incarnation(host)));
+      comparison.poll.ask(new MemberId(host, peers.reports().incarnation(host)));
     }
     // While the whole directory has a finding, LogProof reports for all groups.
     if (!context.directory.hasFinding() && comparison.rounds++ % BLOCKED_AFTER == 0) {

@@ -77,8 +77,7 @@ public final class LogTailCheck implements GroupPart {
     this.core = core;
     this.deliver = deliver;
     Status status = core.status();
-    this.isPending =
-        status.last().index() > 1;
+    this.isPending = status.last().index() > 1;
   }
 
   @Override

@@ -42,6 +42,8 @@ final class DurableCluster {
   long nanos;
   boolean foundsByMajority;
 
+  int maxFeatureLevel = RaftHost.supportedFeatureLevel();
+
   private final Path root;
   private final TreeMap<Long, Peer> peers = new TreeMap<>();
   private Members first = Members.none();
@@ -88,6 +90,7 @@ final class DurableCluster {
       transport = network.transport("m" + id);
       RaftHost built =
           RaftHost.manualBuilder(() -> nanos)
+.maxFeatureLevel(maxFeatureLevel)
               .storage(wrapDisk.apply(disk))
               .transport(transport)
               .listener(listener)

@@ -136,18 +136,20 @@ class DurableStartTest {
   @Test
   void noMarkerIsWrittenAtFeatureLevelZero() throws IOException {
     cluster = new DurableCluster(root, 3);
-    cluster.foundsByMajority = true;
-    cluster.peer(1).start();
-    cluster.peer(2).start();
-    cluster.write(1);
-    assertThatThrownBy(cluster.leader()::compact).hasStackTraceContaining("raiseFeatureLevel");
-    for (Peer founder : List.of(cluster.peer(1), cluster.peer(2))) {
-      founder.crash();
-      founder.start();
+    cluster.maxFeatureLevel = 0;
+    List<Peer> peers = List.of(cluster.peer(1), cluster.peer(2), cluster.peer(3));
+    for (Peer peer : peers) {
+      peer.start();
     }
-    cluster.peer(3).start();
+    cluster.write(1);
+    assertThatThrownBy(cluster.leader()::compact).hasStackTraceContaining("needs feature level 1");
+    peers.forEach(Peer::crash);
+    cluster.maxFeatureLevel = HostSettings.FEATURE_LEVEL;
+    for (Peer peer : peers) {
+      peer.start();
+    }
     cluster.tick(50);
-    assertThat(cluster.leader().compact()).as("once the last founder is there").isPositive();
+    assertThat(cluster.leader().compact()).as("after the lift").isPositive();
   }
 
   @Test

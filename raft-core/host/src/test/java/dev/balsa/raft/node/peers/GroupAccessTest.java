@@ -46,7 +46,24 @@ class GroupAccessTest {
     RoleType role = leader == 1 ? RoleType.LEADER : RoleType.FOLLOWER;
     HardState hard = new HardState(1, 0, commit);
     EntryId last = membership.id();
-    return new Status(SELF, 1, role, leader, hard, last, 10, 10, 1, 0, false, false, 0, membership, progress, 0, "");
+    return new Status(
+        SELF,
+        1,
+        role,
+        leader,
+        hard,
+        last,
+        10,
+        10,
+        1,
+        0,
+        false,
+        false,
+        0,
+        membership,
+        progress,
+        0,
+        "");
   }
 
   private static Message heartbeat(MemberId from) {

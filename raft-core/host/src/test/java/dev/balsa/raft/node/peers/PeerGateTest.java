@@ -92,7 +92,8 @@ class PeerGateTest {
 
   private HandshakeRefusal connect(long cluster, MemberId from, MemberId to) {
     RefusedHandshake refused =
-        gate.onHandshake(new Transport.Handshake(cluster, from, to, 1, 0, "", RaftHost.supportedFeatureLevel()));
+        gate.onHandshake(
+            new Transport.Handshake(cluster, from, to, 1, 0, "", RaftHost.supportedFeatureLevel()));
     return refused == null ? null : refused.reason();
   }
 
@@ -102,7 +103,14 @@ class PeerGateTest {
 
   private RefusedHandshake connect(MemberId from, Start start) {
     return gate.onHandshake(
-        new Transport.Handshake(TestCluster.CLUSTER, from, new MemberId(1, 0), start.epoch(), start.mark(), "", RaftHost.supportedFeatureLevel()));
+        new Transport.Handshake(
+            TestCluster.CLUSTER,
+            from,
+            new MemberId(1, 0),
+            start.epoch(),
+            start.mark(),
+            "",
+            RaftHost.supportedFeatureLevel()));
   }
 
   private void refuse(HandshakeRefusal reason) {
@@ -234,8 +242,12 @@ class PeerGateTest {
   void aRefusedHandshakeIsNotRemembered() {
     MemberId peer = new MemberId(2, 200);
     MemberId another = new MemberId(9, 0);
-    gate.onHandshake(new Transport.Handshake(4, peer, new MemberId(1, 0), 99, 0, "", RaftHost.supportedFeatureLevel()));
-    gate.onHandshake(new Transport.Handshake(TestCluster.CLUSTER, peer, another, 99, 0, "", RaftHost.supportedFeatureLevel()));
+    gate.onHandshake(
+        new Transport.Handshake(
+            4, peer, new MemberId(1, 0), 99, 0, "", RaftHost.supportedFeatureLevel()));
+    gate.onHandshake(
+        new Transport.Handshake(
+            TestCluster.CLUSTER, peer, another, 99, 0, "", RaftHost.supportedFeatureLevel()));
     assertThat(connect(peer, 1)).isNull();
   }
 
@@ -337,7 +349,24 @@ class PeerGateTest {
     for (long peer : sentTo) {
       progress.add(new Status.PeerProgress(peer, "replicate", 0, 1, 0, 0, true, false));
     }
-    return new Status(new MemberId(1, 100), group, RoleType.LEADER, 1, new HardState(2, 1, commit), new EntryId(2, commit), commit, commit, 1, 0, false, false, 0, Members.of("1=a").membership(), progress, 0, "");
+    return new Status(
+        new MemberId(1, 100),
+        group,
+        RoleType.LEADER,
+        1,
+        new HardState(2, 1, commit),
+        new EntryId(2, commit),
+        commit,
+        commit,
+        1,
+        0,
+        false,
+        false,
+        0,
+        Members.of("1=a").membership(),
+        progress,
+        0,
+        "");
   }
 
   @Test

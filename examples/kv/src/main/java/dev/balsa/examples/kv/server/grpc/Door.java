@@ -23,7 +23,6 @@ import io.grpc.Status;
 import io.grpc.health.v1.HealthGrpc;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 
 /** What is refused before any service hears of it, in the words that stock clients know. */
 public final class Door implements ServerInterceptor {

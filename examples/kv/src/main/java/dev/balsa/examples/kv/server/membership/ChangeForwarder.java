@@ -59,11 +59,7 @@ public final class ChangeForwarder {
    * @param retry runs instead of {@code result} if the change was certainly not made
    */
   void forward(
-      long leader,
-      @Nullable Caller caller,
-      ForwardedChange change,
-      Result result,
-      Runnable retry) {
+      long leader, @Nullable Caller caller, ForwardedChange change, Result result, Runnable retry) {
     ForwardedChange.Builder request = change.toBuilder();
     if (caller != null) {
       request.setUser(caller.name()).setUserSince(caller.since());

@@ -24,16 +24,13 @@ import dev.balsa.examples.kv.proto.MemberUpdateRequest;
 import dev.balsa.examples.kv.proto.MemberUpdateResponse;
 import dev.balsa.examples.kv.server.request.Requests;
 import dev.balsa.examples.kv.server.request.ServiceContext;
-import dev.balsa.examples.kv.server.request.TokenIssue;
 import dev.balsa.raft.model.Membership;
 import io.grpc.Context;
-import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
@@ -49,8 +46,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   /** Null for a member without a peer port. */
   private volatile ChangeForwarder forwarder;
 
-  public ClusterService(
-      ServiceContext context, MemberChanges changes) {
+  public ClusterService(ServiceContext context, MemberChanges changes) {
     this.context = context;
     this.changes = changes;
   }
@@ -111,11 +107,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
                 .setHeader(context.header(0))
                 .addAllMembers(members)
                 .build();
-    new Change<>(
-            client,
-            reply,
-            ForwardedChange.newBuilder().setRemove(request).build())
-        .start();
+    new Change<>(client, reply, ForwardedChange.newBuilder().setRemove(request).build()).start();
   }
 
   @Override
@@ -127,11 +119,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
                 .setHeader(context.header(0))
                 .addAllMembers(members)
                 .build();
-    new Change<>(
-            client,
-            reply,
-            ForwardedChange.newBuilder().setUpdate(request).build())
-        .start();
+    new Change<>(client, reply, ForwardedChange.newBuilder().setUpdate(request).build()).start();
   }
 
   @Override
@@ -143,11 +131,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
                 .setHeader(context.header(0))
                 .addAllMembers(members)
                 .build();
-    new Change<>(
-            client,
-            reply,
-            ForwardedChange.newBuilder().setPromote(request).build())
-        .start();
+    new Change<>(client, reply, ForwardedChange.newBuilder().setPromote(request).build()).start();
   }
 
   /** Validates a change, from a client or another member. */
@@ -254,10 +238,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
      *
      * @param reply the answer, by the members as they are then
      */
-    Change(
-        StreamObserver<A> client,
-        Function<List<Member>, A> reply,
-        ForwardedChange change) {
+    Change(StreamObserver<A> client, Function<List<Member>, A> reply, ForwardedChange change) {
       this.change = change;
       this.client = client;
       this.reply = reply;

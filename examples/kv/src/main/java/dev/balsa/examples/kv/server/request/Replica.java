@@ -8,7 +8,6 @@ import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RepairStatus;
-import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server.lock;
 
-import dev.balsa.examples.kv.settings.Limits;
 import static dev.balsa.examples.kv.server.ServiceFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -20,6 +19,7 @@ import dev.balsa.examples.kv.server.request.Quota;
 import dev.balsa.examples.kv.server.request.Replica;
 import dev.balsa.examples.kv.server.request.Requests;
 import dev.balsa.examples.kv.server.request.ServiceContext;
+import dev.balsa.examples.kv.settings.Limits;
 import dev.balsa.examples.kv.store.KeyVersion;
 import dev.balsa.examples.kv.store.State;
 import dev.balsa.examples.kv.watch.WatchHub;
@@ -328,7 +328,17 @@ class ClaimHistoriesTest {
       this.member = member;
       ManualTimer timer = new ManualTimer();
       ServiceContext context =
-          new ServiceContext(1, 1, member.machine, this, new Requests(this, timer, timer::nanos, Duration.ofSeconds(7)), new Callers(member.machine::accounts, timer::nanos, Duration.ZERO), new Quota(member.machine, Long.MAX_VALUE), new Cleaner(member.machine, timer), Runnable::run, Limits.DEFAULTS);
+          new ServiceContext(
+              1,
+              1,
+              member.machine,
+              this,
+              new Requests(this, timer, timer::nanos, Duration.ofSeconds(7)),
+              new Callers(member.machine::accounts, timer::nanos, Duration.ZERO),
+              new Quota(member.machine, Long.MAX_VALUE),
+              new Cleaner(member.machine, timer),
+              Runnable::run,
+              Limits.DEFAULTS);
       this.claim =
           new Claim(
               context,

@@ -17,7 +17,6 @@ import dev.balsa.examples.kv.proto.MemberAddRequest;
 import dev.balsa.examples.kv.proto.UserAddOptions;
 import dev.balsa.examples.kv.server.ServiceFixture;
 import dev.balsa.examples.kv.server.request.LocalReplica;
-import dev.balsa.examples.kv.server.request.TokenIssue;
 import dev.balsa.raft.contract.RecordingListener;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.MembershipChange;

@@ -34,10 +34,27 @@ class FullDisksTest {
             IdSet.EMPTY,
             true,
             0);
-    return new Status(new MemberId(1, 1), 1, role, 1, HardState.EMPTY, new EntryId(1, 1), 1, 1, 1, 0, allFull.contains(1L), false, 0, membership, Arrays.stream(ids)
+    return new Status(
+        new MemberId(1, 1),
+        1,
+        role,
+        1,
+        HardState.EMPTY,
+        new EntryId(1, 1),
+        1,
+        1,
+        1,
+        0,
+        allFull.contains(1L),
+        false,
+        0,
+        membership,
+        Arrays.stream(ids)
             .filter(id -> id != 1)
             .mapToObj(id -> progress(id, allFull.contains(id)))
-            .toList(), 0, "");
+            .toList(),
+        0,
+        "");
   }
 
   private static LongStream stream(IdSet ids) {

@@ -194,10 +194,27 @@ public final class LocalReplica implements Replica {
   @Override
   public Status status() {
     long leader = refusal == Refusal.Reason.NO_LEADER ? 0 : MEMBER;
-    return new Status(new MemberId(MEMBER, 1), 1, role, leader, new HardState(TERM, MEMBER, applied), new EntryId(TERM, applied), applied, applied, 1, 0, full.contains(MEMBER), false, 0, membership, membership.members().stream()
+    return new Status(
+        new MemberId(MEMBER, 1),
+        1,
+        role,
+        leader,
+        new HardState(TERM, MEMBER, applied),
+        new EntryId(TERM, applied),
+        applied,
+        applied,
+        1,
+        0,
+        full.contains(MEMBER),
+        false,
+        0,
+        membership,
+        membership.members().stream()
             .filter(member -> member.id() != MEMBER)
             .map(member -> progress(member.id()))
-            .toList(), 0, "");
+            .toList(),
+        0,
+        "");
   }
 
   private Status.PeerProgress progress(long id) {
