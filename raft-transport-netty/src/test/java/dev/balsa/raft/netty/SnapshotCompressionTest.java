@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.netty;
 
-import dev.balsa.raft.netty.flow.SendWindow;
 import static dev.balsa.raft.contract.RecordingListener.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,6 +8,7 @@ import dev.balsa.raft.contract.MemorySnapshot;
 import dev.balsa.raft.contract.RecordingListener;
 import dev.balsa.raft.message.MalformedMessageException;
 import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.netty.flow.SendWindow;
 import dev.balsa.raft.netty.proto.Wire;
 import dev.balsa.raft.netty.wire.ChunkCompression;
 import dev.balsa.raft.netty.wire.Handshakes;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.admin;
 
-
 import dev.balsa.remote.proto.AdminGrpc.AdminFutureStub;
 import dev.balsa.remote.proto.Empty;
 import dev.balsa.remote.proto.Placement;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.admin;
 
-
 import dev.balsa.raft.diagnosis.Step;
 import dev.balsa.raft.placement.Rebalancer;
 import dev.balsa.raft.placement.Rebalancer.Move;

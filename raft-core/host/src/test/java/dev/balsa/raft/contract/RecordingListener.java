@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.contract;
 
-import dev.balsa.raft.node.RaftHost;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.Transport.Handshake;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
-import dev.balsa.raft.spi.DirectoryState;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.contract.MemoryLogEngine;
@@ -12,6 +11,7 @@ import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.node.storage.LogWorker;
+import dev.balsa.raft.spi.DirectoryState;
 import dev.balsa.raft.spi.GroupWrite;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.LogIdentity;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
-
 import static dev.balsa.raft.model.GatedFeature.SHARD_INVENTORIES;
 
 import dev.balsa.raft.model.Member;
@@ -69,9 +68,7 @@ final class Administration {
         task -> {
           BooleanSupplier timeout = cluster.timeout();
           task.await(
-              Dispatcher.NO_SHARD,
-              () -> isLifted(timeout.getAsBoolean()),
-              () -> step.accept(task));
+              Dispatcher.NO_SHARD, () -> isLifted(timeout.getAsBoolean()), () -> step.accept(task));
         });
   }
 

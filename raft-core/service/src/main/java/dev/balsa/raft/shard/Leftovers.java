@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
-
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.StoredLog;
 import dev.balsa.raft.shard.ShardInfo.Phase;

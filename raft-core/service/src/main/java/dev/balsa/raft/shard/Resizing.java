@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
-
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;

@@ -19,8 +19,6 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.zip.DeflaterOutputStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the simulator's drills do not reach: one group, many shards, the texts and the format. */
 class DiagnosisTest {
@@ -233,10 +231,7 @@ class DiagnosisTest {
     Problem first = emptied.problems().get(0);
     assertThat(first.name()).isEqualTo("emptied-hosts");
     assertThat(first.hosts()).containsExactly(2L, 3L);
-    assertThat(first.alternatives())
-        .singleElement()
-        .asString()
-        .contains("balsa-admin recover");
+    assertThat(first.alternatives()).singleElement().asString().contains("balsa-admin recover");
 
     Diagnosis intact =
         ofOneGroup(
@@ -409,15 +404,15 @@ class DiagnosisTest {
       out.writeInt(0);
       out.writeInt(1);
       Codec.BYTES.write(Codec.of(CatalogReport.class).encode(CatalogReport.NONE), out);
-        out.writeInt(0);
-        out.writeInt(0);
-        out.writeInt(0);
-        out.writeInt(0);
-        out.writeInt(0);
-        out.writeInt(0);
-        out.writeInt(0);
-        out.writeInt(0);
-        out.writeUTF("a later section");
+      out.writeInt(0);
+      out.writeInt(0);
+      out.writeInt(0);
+      out.writeInt(0);
+      out.writeInt(0);
+      out.writeInt(0);
+      out.writeInt(0);
+      out.writeInt(0);
+      out.writeUTF("a later section");
     }
     assertThat(HostReport.decode(bytes.toByteArray()).replicas).containsExactly(replica);
     assertThat(HostReport.decode(bytes.toByteArray()).release()).isEmpty();

@@ -5,7 +5,6 @@ import static dev.balsa.raft.service.Deployment.IDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.message.MemberQuery;
-import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.service.Deployment.Release;

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.message.Propose;
 import dev.balsa.raft.node.OutcomeUnknownException;
-import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.service.RejectedException.Reason;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.snapshot;
 
-
 import dev.balsa.raft.backup.BackupPart;
 import dev.balsa.raft.backup.FileSink;
 import dev.balsa.raft.backup.GroupImage;

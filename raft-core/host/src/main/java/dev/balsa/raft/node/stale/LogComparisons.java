@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.stale;
 
-
 import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.message.Route;
 import dev.balsa.raft.model.MemberId;

@@ -90,7 +90,7 @@ final class DurableCluster {
       transport = network.transport("m" + id);
       RaftHost built =
           RaftHost.manualBuilder(() -> nanos)
-.maxFeatureLevel(maxFeatureLevel)
+              .maxFeatureLevel(maxFeatureLevel)
               .storage(wrapDisk.apply(disk))
               .transport(transport)
               .listener(listener)
