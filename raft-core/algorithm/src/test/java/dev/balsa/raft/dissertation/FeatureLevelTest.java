@@ -28,8 +28,9 @@ class FeatureLevelTest {
   }
 
   @Test
-  void theFoundingLevelIsWrittenWithTheIncarnations() {
+  void theFoundingLevelIsWrittenWithTheFoundingId() {
     TestNode founder = TestNode.member(1, 1).membership(TestNode.voters(1)).start();
+    founder.raw().setFoundingId(7);
     founder.raw().setFoundingFeatureLevel(1);
     founder.goOnWithCopy();
     founder.campaign().tick(3);

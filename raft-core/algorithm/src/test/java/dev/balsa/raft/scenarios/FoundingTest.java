@@ -312,25 +312,17 @@ class FoundingTest {
   }
 
   @Test
-  void aPendingLevelSurvivesBindingsAndMayBeSetToZeroOnce() {
+  void theFirstEntryHasTheFoundingLevelAndNoLaterChoiceCounts() {
     TestNode leader = empty();
-    leader.raw().setFoundingFeatureLevel(-1);
+    leader.raw().setFoundingFeatureLevel(8);
     leader.becomeLeader();
+    assertThat(leader.status().membership().id().index()).isEqualTo(1);
+    assertThat(leader.status().membership().featureLevel()).isEqualTo(8);
+
+    leader.raw().setFoundingFeatureLevel(9);
     while (!leader.status().membership().binds(leader.status().self())) {
       assertThat(commit(leader).tick(1).status().leader()).isEqualTo(1);
     }
-    commit(leader);
-    assertThat(leader.status().membership().isLevelPending()).isTrue();
-
-    leader.raw().setFoundingFeatureLevel(0);
-    leader.receive(leader.peer(3).accepts(leader.term(), leader.status().last().index()));
-    commit(leader.tick(1));
-    assertThat(leader.status().membership().isBound()).isTrue();
-    assertThat(leader.status().membership().isLevelPending()).isTrue();
-
-    assertThat(leader.raw().raiseFeatureLevel(0).isAccepted()).isTrue();
-    assertThat(commit(leader.tick(1)).status().membership().isLevelPending()).isFalse();
-    assertThat(leader.raw().raiseFeatureLevel(0).refusal().reason())
-        .isEqualTo(Refusal.Reason.INVALID_CHANGE);
+    assertThat(commit(leader).status().membership().featureLevel()).isEqualTo(8);
   }
 }

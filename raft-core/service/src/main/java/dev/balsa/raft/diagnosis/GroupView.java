@@ -185,8 +185,7 @@ final class GroupView {
       Action restart = shard == null ? Action.RESTART_HOSTS : Action.RESTART_REPLICA;
       return Stream.of(step(restart, List.of(source.host())));
     }
-    List<Long> old = hosts(ReplicaReport::needsUpgradeToRecover);
-    return old.isEmpty() ? Stream.of() : Stream.of(step(Action.UPGRADE_HOSTS, old));
+    return Stream.of();
   }
 
   /**

@@ -253,14 +253,6 @@ record ReplicaReport(
     return has(ProblemKind.REPAIR_BLOCKED) && isIntact && !hasState;
   }
 
-  /** Whether it seems to wait for a corrupt entry, in a release that cannot recover from that. */
-  boolean needsUpgradeToRecover() {
-    return has(ProblemKind.REPAIR_BLOCKED)
-        && isIntact
-        && hasState
-        && !findings.containsKey(NEEDS_ENTRY);
-  }
-
   OldCopy asCopy() {
     return new OldCopy(group, host, founding, last, voters);
   }

@@ -52,8 +52,6 @@ public record Step(Action action, List<Long> groups, List<Long> hosts, long numb
     DEPLOY_FIX("restart %s with corrected code; 'balsa-admin halted' shows the exception"),
     CORRECT_STATE(
         "replace that value with a command, or restart %s with a state() or codec that restores it exactly; the log there shows the exception"),
-    UPGRADE_HOSTS(
-        "upgrade Balsa on all hosts, and look again; the release on %s cannot recover from a corrupt entry"),
     FORCE(
         "stop all hosts, run 'wal force-membership DIR' on %s, start it, and start the others empty with join; running clients are locked out, and indexes can be reused"),
     RECOVER_ALONE(

@@ -142,8 +142,8 @@ public record ClusterRestore(
       directory.format(clusterId, self);
     }
     try (LogEngine log = directory.open()) {
-      DirectoryState state = log.directoryState();
-      if (isLost && state != null && !state.isRestoring()) {
+      DirectoryState state = stateOf(log);
+      if (isLost && !state.isRestoring()) {
         LOG.warn(
             "member {}: the restored cluster has run with another directory of this member, so {} is out of date. The member starts empty, and is repaired by its peers",
             MemberId.text(self),
@@ -341,10 +341,11 @@ public record ClusterRestore(
   }
 
   private static void mark(LogEngine log, boolean isUnfinished) throws IOException {
-    DirectoryState state = log.directoryState();
-    if (state != null) {
-      log.store(state.restoring(isUnfinished));
-    }
+    log.store(stateOf(log).restoring(isUnfinished));
+  }
+
+  private static DirectoryState stateOf(LogEngine log) {
+    return Objects.requireNonNull(log.directoryState(), "the log has no directoryState()");
   }
 
   private void copy(
