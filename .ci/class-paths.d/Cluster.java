@@ -142,6 +142,7 @@ public final class Cluster {
             .storage(Wal.in(WalConfig.of(directory.resolve("n" + id)).withSegmentBytes(1 << 20)))
             .transport(transport)
             .stateMachine(machine)
+            .foundWithoutOrder(true)
             .options(options -> options.tick(Duration.ofMillis(30)).trailingEntries(0));
     String first = "n1.balsa.test:" + ports[0];
     Members founders = Members.of("1=" + first, "2=n2.balsa.test:" + ports[1]);

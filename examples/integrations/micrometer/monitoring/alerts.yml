@@ -277,15 +277,6 @@ groups:
           description: "balsa-admin status and the leader's log name the member. Check its link, MTU, disk and state machine."
           runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#slow-hosts"
 
-      - alert: BalsaSoleFounderAtRisk
-        expr: balsa_sole_founder_at_risk > 0
-        for: 1m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.instance }}: after a disk loss, this member would found a second cluster"
-          description: "Replace balsa.members by balsa.join, or set balsa.pods.founders to 0, and restart it."
-          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#sole-founder"
-
       # The gauge is 1 until the first backup is verified. Raise the delay if a backup takes longer.
       - alert: BalsaBackupOverdue
         expr: balsa_backup_overdue > 0

@@ -28,8 +28,8 @@ start_member() {
   service_jar >/dev/null || return
   # These are variables, so that an argument can override them. A trial must not write into the
   # folder of production's backups.
-  BALSA_JOIN=127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103 BALSA_BACKUP_DIR='' \
-    BALSA_REMOTE_HTTP_BIND="127.0.0.1:750$1" \
+  BALSA_MEMBERS=1=127.0.0.1:7101,2=127.0.0.1:7102,3=127.0.0.1:7103 BALSA_CLUSTER_TOKEN=trial \
+    BALSA_BACKUP_DIR='' BALSA_REMOTE_HTTP_BIND="127.0.0.1:750$1" \
     sh "$project/deploy/run-service" \
     --config="$project/deploy/production.properties" --id="$1" --data-dir="data/$1" \
     --peer.bind="127.0.0.1:710$1" --remote.bind="127.0.0.1:720$1" \

@@ -51,6 +51,7 @@ final class PinnedCluster {
               .withSpareExecutor(task -> {});
       hosts.add(
           RaftHost.manualBuilder(() -> nanos)
+              .foundWithoutOrder(true)
               .maxFeatureLevel(level)
               .storage(Wal.openOrFormat(log, 1, id, new Random(id)))
               .machineDirectory(directory(id).resolve("machines"))

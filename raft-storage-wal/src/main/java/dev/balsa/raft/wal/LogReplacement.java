@@ -234,7 +234,7 @@ final class LogReplacement {
     for (long group : wal.storedGroups()) {
       groups.put(group, lastMembership(wal.recover(group)));
     }
-    if (DirectoryState.obstacleToRepair(wal.identity().member().id(), groups) != null) {
+    if (state.obstacleToSettingAside(wal.identity().member().id(), groups) != null) {
       return null;
     }
     LOG.warn("{} needs repair from peers: {}", config.directory(), state.finding());

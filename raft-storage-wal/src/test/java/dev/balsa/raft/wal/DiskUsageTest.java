@@ -86,6 +86,7 @@ class DiskUsageTest {
   private void start(int groups, Consumer<NodeOptions.Builder> changes) throws IOException {
     host =
         RaftHost.manualBuilder(() -> nanos)
+            .foundWithoutOrder(true)
             .storage(Wal.openOrFormat(config, 5, 1, new Random(3)))
             .transport(MemoryNetwork.turnedByHand().transport("here"))
             .options(options -> options.snapshotEveryBytes(EVERY).trailingBytes(TRAILING))

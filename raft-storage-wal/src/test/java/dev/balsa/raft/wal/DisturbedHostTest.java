@@ -47,6 +47,7 @@ class DisturbedHostTest {
 
   private RaftNode<Applied<Long>> start(WalConfig config) throws IOException {
     return RaftNode.<Applied<Long>>builder()
+        .foundWithoutOrder(true)
         .self(1)
         .bootstrap(Members.of("1=m1"))
         .storage(Wal.in(config))

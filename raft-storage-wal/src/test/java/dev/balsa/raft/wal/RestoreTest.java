@@ -105,6 +105,7 @@ class RestoreTest {
 
   private RaftHostBuilder host() {
     return RaftHost.builder()
+        .foundWithoutOrder(true)
         .self(1)
         .storage(Wal.in(config()))
         .machineDirectory(machines)

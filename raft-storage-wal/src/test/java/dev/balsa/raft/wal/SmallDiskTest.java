@@ -76,6 +76,7 @@ class SmallDiskTest {
     sum = new Sum();
     host =
         RaftHost.manualBuilder(() -> nanos)
+            .foundWithoutOrder(true)
             .storage(Wal.openOrFormat(config, 5, 1, new Random(3)))
             .transport(MemoryNetwork.turnedByHand().transport("here"))
             .options(options)
@@ -235,6 +236,7 @@ class SmallDiskTest {
       assertThatThrownBy(
               () ->
                   RaftHost.manualBuilder(() -> nanos)
+                      .foundWithoutOrder(true)
                       .storage(wal)
                       .transport(MemoryNetwork.turnedByHand().transport("here"))
                       .build())

@@ -546,6 +546,11 @@ public final class NettyTransport implements Transport {
   }
 
   @Override
+  public Duration maxRedialDelay() {
+    return options.connectTimeout.plus(options.reconnectMax);
+  }
+
+  @Override
   public Optional<X509TrustManager> peerTrust() {
     return tls == null ? Optional.empty() : Optional.of(tls.trust());
   }

@@ -144,6 +144,7 @@ class RemovedMemberTest {
         transport(addresses.get(id).replace(hostOf(id), "127.0.0.1"), hostOf(id));
     RaftHost host =
         RaftHost.manualBuilder(HostThreads.clock())
+            .foundWithoutOrder(true)
             .storage(disks.get(id))
             .transport(transport)
             .options(options -> options.tick(Duration.ofMillis(50)).trailingEntries(0))

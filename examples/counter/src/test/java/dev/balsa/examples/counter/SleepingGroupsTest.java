@@ -58,6 +58,7 @@ class SleepingGroupsTest {
       WalConfig wal = WalConfig.of(directory).withSegmentBytes(4 << 20);
       host =
           RaftHost.manualBuilder(HostThreads.clock())
+              .foundWithoutOrder(true)
               .storage(Wal.openOrFormat(wal, members.clusterId("sleep"), id, new SecureRandom()))
               .transport(NettyTransport.builder().bind(members.addresses().get(id)).build())
               .build();

@@ -36,6 +36,7 @@ import picocli.CommandLine.ScopeType;
     description = "Administers a running Balsa service through its remote port.",
     subcommands = {
       StatusCommand.class,
+      InitCommand.class,
       DataCommands.Call.class,
       DataCommands.Query.class,
       SqlCommand.class,

@@ -81,6 +81,14 @@ final class Survey {
         .collect(Collectors.joining("; "));
   }
 
+  /** The endpoints that gave no report, each with the reason. */
+  List<String> silentSeeds() {
+    return endpoints.seeds().stream()
+        .filter(failures::containsKey)
+        .map(address -> address + ": " + failures.get(address))
+        .toList();
+  }
+
   /** Asks again, also if the seeds have stopped since. */
   Survey(Survey earlier) throws InterruptedException {
     this.endpoints = earlier.endpoints;

@@ -76,6 +76,7 @@ class CopyCheckTest {
     // The copy cannot reach the original's peer ports, but the tool reaches its remote ports.
     try (RaftHost copy =
             RaftHost.builder()
+                .foundWithoutOrder(true)
                 .self(1)
                 .storage(Wal.in(WalConfig.of(copied).withSegmentBytes(1 << 20)))
                 .transport(MemoryNetwork.synchronous().transport("copy"))

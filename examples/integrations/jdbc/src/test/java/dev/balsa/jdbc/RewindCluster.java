@@ -97,6 +97,7 @@ final class RewindCluster implements AutoCloseable {
       Wal.format(log(id), 77, id, new Random(directory.getFileName().hashCode() * 4L + id));
     }
     return RaftHost.manualBuilder(() -> nanos)
+        .foundWithoutOrder(true)
         .storage(Wal.open(log(id)))
         .machineDirectory(databases(id))
         .transport(network.transport("m" + id))

@@ -76,6 +76,7 @@ class SqlReplayTest {
     machine = new Invoices(isH2);
     host =
         RaftHost.manualBuilder(() -> nanos)
+            .foundWithoutOrder(true)
             .storage(log)
             .transport(MemoryNetwork.synchronous().transport("m1"))
             .machineDirectory(root)

@@ -41,6 +41,7 @@ class SharedAuthorityTest extends RemoteFixture {
     node =
         closing(
             RaftNode.<Applied<Long>>builder()
+                .foundWithoutOrder(true)
                 .self(1)
                 .storage(Wal.in(WalConfig.of(directory.resolve("log")).withSegmentBytes(1 << 20)))
                 .transport(NettyTransport.builder().bind(peerAddress).tls(tls).build())

@@ -207,6 +207,7 @@ public final class TestCluster implements AutoCloseable {
     WalConfig log = WalConfig.of(directory.resolve("host" + id)).withSegmentBytes(1 << 20);
     it.host =
         RaftHost.manualBuilder(clock)
+            .foundWithoutOrder(true)
             .options(chosen.build())
             .storage(Wal.openOrFormat(log, founders.clusterId("test"), id, new Random()))
             .transport(NettyTransport.builder().bind(it.peerAddress).build())

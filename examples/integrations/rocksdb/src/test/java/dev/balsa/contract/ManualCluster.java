@@ -62,6 +62,7 @@ public final class ManualCluster<R> implements AutoCloseable {
     MemoryTransport transport = network.transport("m" + id);
     RaftHost host =
         RaftHost.manualBuilder(() -> nanos)
+            .foundWithoutOrder(true)
             .storage(logs.get(id))
             .transport(transport)
             .machineDirectory(root.resolve("member-" + id))

@@ -58,7 +58,10 @@ record Training<C, R, Q, A, M extends TypedMachine<C, R>>(
               Map.entry("id", members.size() + 1),
               Map.entry("members", String.join(",", founders)),
               Map.entry("data-dir", Files.createTempDirectory(folder, "member")));
-      members.add(BalsaServer.of(protocol, each, queries).start(settings));
+      members.add(
+          BalsaServer.of(protocol, each, queries)
+              .host(host -> host.foundWithoutOrder(true))
+              .start(settings));
     }
     String address = members.get(0).remoteAddress();
     var builder = RemoteClient.builder(address).timeout(Duration.ofMinutes(2));

@@ -45,7 +45,6 @@ class HealthSignalsTest extends Servers {
     String seed = FreePorts.address();
     String address = FreePorts.address();
     var founder = startReady("--members=1=" + seed);
-    assertThat(metrics(founder)).contains("balsa_sole_founder_at_risk 0.0");
     var joiner =
         start(
             "--id=2",
@@ -67,10 +66,8 @@ class HealthSignalsTest extends Servers {
 
   @Test
   @Tag("slow")
-  void onlyTheFounderOfAGrownClusterIsAtRiskAndTheClusterIsHealthy() throws Exception {
+  void aGrownClusterIsHealthyWithItsFirstSettings() throws Exception {
     var servers = grow("--node.request-timeout=60s");
-    assertThat(metrics(servers.get(0))).contains("balsa_sole_founder_at_risk 1.0");
-    assertThat(metrics(servers.get(1))).contains("balsa_sole_founder_at_risk 0.0");
     awaitValue(() -> diagnosis(servers).problems(), List::isEmpty);
   }
 

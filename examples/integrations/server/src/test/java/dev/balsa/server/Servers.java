@@ -3,6 +3,7 @@ package dev.balsa.server;
 
 import static dev.balsa.raft.waiting.GroupWaits.awaitServed;
 import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static dev.balsa.raft.waiting.Waits.DEADLINE;
 import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
 import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -52,6 +53,8 @@ abstract class Servers {
 
   BalsaServer<Long, Long, Total> startReady(String... arguments) throws Exception {
     var server = start(arguments);
+    // Has no effect without peer TLS, or on a directory that has run.
+    var unused = server.group().node().found(DEADLINE);
     awaitSettled(List.of(server.group().node()));
     await(server::isReady);
     return server;

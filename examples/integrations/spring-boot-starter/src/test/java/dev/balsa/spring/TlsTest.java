@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.spring;
 
+import static dev.balsa.raft.waiting.Waits.DEADLINE;
 import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -37,6 +38,7 @@ import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundleRegistry;
 import org.springframework.boot.ssl.pem.PemSslStoreBundle;
 import org.springframework.boot.ssl.pem.PemSslStoreDetails;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 
 @Tag("slow")
@@ -62,6 +64,14 @@ class TlsTest extends Applications {
   }
 
   /** The PEM bundles "peers", "clients" and "trustless", and more properties. */
+  /** With peer TLS, a cluster waits for the order. */
+  @Override
+  ConfigurableApplicationContext start(Class<?> source, String... properties) throws IOException {
+    ConfigurableApplicationContext started = super.start(source, properties);
+    var unused = started.getBean(RaftNode.class).found(DEADLINE);
+    return started;
+  }
+
   private String[] bundles(String... more) {
     List<String> all = new ArrayList<>(List.of(more));
     for (String name : List.of("peers", "clients", "trustless")) {

@@ -199,11 +199,7 @@ class MonitoringTest {
     promtool(
         List.of(
             scenario(healthy, Map.of(), alerts("pending|firing")),
-            // The host founded alone, and its cluster has now grown.
-            scenario(
-                withAbsentHost,
-                Map.of(),
-                alerts("firing", "BalsaMemberMissing", "BalsaSoleFounderAtRisk"))));
+            scenario(withAbsentHost, Map.of(), alerts("firing", "BalsaMemberMissing"))));
   }
 
   @Test

@@ -87,12 +87,6 @@ class Ledger implements AutoCloseable {
     shard.onLeaderReady(node.readyTerm()); // the listener may have been called already
   }
 
-  /** Whether this member founded the cluster alone, and would do so again after a disk loss. */
-  boolean isSoleFounderAtRisk() {
-    return founders.equals(Set.of(host.self().id()))
-        && shards.catalog().status().membership().members().size() > 1;
-  }
-
   /** Creates a shard on the founders, unless it exists. */
   void create(long id) {
     Optional<ShardInfo> known = Calls.find(shards, id);

@@ -139,7 +139,6 @@ public final class LedgerMember implements Callable<Integer> {
       Runtime.getRuntime().addShutdownHook(new Thread(ledger::close));
       PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
       metrics(ledger, transport).wal(log).build().bindTo(registry);
-      exportFounderRisk(ledger, registry);
       server.createContext("/", new HttpApi(ledger, registry));
       server.setExecutor(Executors.newFixedThreadPool(32));
       server.start();
@@ -152,12 +151,6 @@ public final class LedgerMember implements Callable<Integer> {
   /** The alerts for lost, blocked and stopped shards need {@code shards}. */
   static BalsaMetrics.Builder metrics(Ledger ledger, NettyTransport transport) {
     return BalsaMetrics.of(ledger.host).transport(transport).shards(ledger.shards).perGroup(true);
-  }
-
-  /** For the alert BalsaSoleFounderAtRisk. Only the program knows which founders it was given. */
-  static void exportFounderRisk(Ledger ledger, PrometheusMeterRegistry registry) {
-    registry.gauge(
-        "balsa.sole_founder_at_risk", ledger, each -> each.isSoleFounderAtRisk() ? 1 : 0);
   }
 
   private HttpServer bindHttp() throws IOException {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.ledger;
 
-import static dev.balsa.raft.waiting.Waits.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.service.SessionLimits;
@@ -247,20 +246,6 @@ class HttpApiTest {
 
     assertThat(needed).contains("\nbalsa_shards_lost ");
     assertThat(member.send("GET", "/metrics")).contains(needed);
-  }
-
-  @Test
-  void aSoleFounderIsAtRiskOnceItsClusterHasGrown(@TempDir Path root) throws Exception {
-    try (TestMember founder = new TestMember(1, TestMember.onFreePorts(1), root)) {
-      assertThat(founder.send("PUT", shard)).startsWith("200");
-      assertThat(founder.send("GET", "/metrics")).contains("\nbalsa_sole_founder_at_risk 0.0");
-
-      var unused = founder.ledger.shards.addHost(2, TestMember.onFreePorts(1).addresses().get(1L));
-
-      awaitValue(
-          () -> founder.send("GET", "/metrics"),
-          text -> text.contains("\nbalsa_sole_founder_at_risk 1.0"));
-    }
   }
 
   @Test

@@ -47,7 +47,6 @@ final class TestMember implements AutoCloseable {
     PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     metrics = LedgerMember.metrics(ledger, transport).build();
     metrics.bindTo(registry);
-    LedgerMember.exportFounderRisk(ledger, registry);
     server.createContext("/", new HttpApi(ledger, registry));
     server.start();
   }

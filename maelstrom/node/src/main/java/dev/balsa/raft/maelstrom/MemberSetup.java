@@ -64,6 +64,7 @@ record MemberSetup(
         .self(id())
         .transport(transport)
         .bootstrap(peers.members())
+        .foundWithoutOrder(true)
         .options(OPTIONS)
         .listener(new MemberEvents(onBroken));
   }

@@ -77,6 +77,10 @@ public final class Foundings {
   /** See {@link dev.balsa.raft.RawNode#setFirstElection}. */
   public void setFirstElection(FirstElection rule) {
     firstElection = rule;
+    // A late vote must not complete a campaign whose order has ended.
+    if (rule == FirstElection.VOTE_ONLY && isNew() && !(raft.role() instanceof Follower)) {
+      raft.elections().becomeFollower(raft.term(), 0);
+    }
   }
 
   Founding own() {
@@ -282,8 +286,9 @@ public final class Foundings {
     if (isRefounding() || isSuperseded()) {
       return false;
     }
-    return (!lacksReported() || reported.equals(own()))
-        && (firstElection != FirstElection.ABSTAIN || !isNew());
+    boolean waits =
+        firstElection == FirstElection.ABSTAIN || firstElection == FirstElection.VOTE_ONLY;
+    return (!lacksReported() || reported.equals(own())) && !(waits && isNew());
   }
 
   private boolean lacksReported() {

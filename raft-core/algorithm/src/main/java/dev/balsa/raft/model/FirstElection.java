@@ -11,5 +11,7 @@ public enum FirstElection {
   /** The votes of all founders, so that wiped members cannot found the group again unnoticed. */
   ALL_FOUNDERS,
   /** This member neither campaigns nor votes in it. */
-  ABSTAIN
+  ABSTAIN,
+  /** This member votes in it, but does not campaign. */
+  VOTE_ONLY
 }

@@ -230,6 +230,25 @@ class FoundingTest {
   }
 
   @Test
+  void aFounderWithoutAnOrderVotesAndDoesNotCampaign() {
+    TestNode node = with(FirstElection.VOTE_ONLY, empty()).tick(50);
+    assertThat(node.sent()).isEmpty();
+    node.receive(node.peer(2).asksForVote(1, EntryId.ZERO));
+    assertThat(node.takeOnly(RequestVoteResponse.class).granted()).isTrue();
+  }
+
+  @Test
+  void lateVotesDoNotCompleteACampaignWhoseOrderHasEnded() {
+    TestNode node = with(FirstElection.ALL_FOUNDERS, empty()).campaign();
+    node.receive(node.peer(2).preVotes(1, true), node.peer(3).preVotes(1, true));
+    assertThat(node.role()).isEqualTo(RoleType.CANDIDATE);
+    with(FirstElection.VOTE_ONLY, node);
+    node.receive(node.peer(2).votes(1, true), node.peer(3).votes(1, true));
+    assertThat(node.role()).isEqualTo(RoleType.FOLLOWER);
+    assertThat(node.status().last().index()).isZero();
+  }
+
+  @Test
   void aUnanimousFirstElectionDoesNotWaitForLearners() {
     Membership learning =
         new Membership(

@@ -42,6 +42,7 @@ final class Launch {
   @Nullable ScheduledExecutorService loop;
   @Nullable Path machineDirectory;
   boolean requiresAllFounders;
+  boolean foundsWithoutOrder;
   int backgroundThreads = 1;
 
   /** A durable state machine that no host has taken over yet. */
@@ -117,6 +118,7 @@ final class Launch {
         .options(options)
         .machineDirectory(machineDirectory)
         .requireAllFounders(requiresAllFounders)
+        .foundWithoutOrder(foundsWithoutOrder)
         .backgroundThreads(backgroundThreads)
         .listener(listener);
   }

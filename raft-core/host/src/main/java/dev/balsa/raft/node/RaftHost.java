@@ -552,6 +552,7 @@ public final class RaftHost implements AutoCloseable {
     private Transport transport;
     private Path machineDirectory;
     private boolean requiresAllFounders;
+    private boolean foundsWithoutOrder;
     private int backgroundThreads = 1;
     private int maxFeatureLevel = HostSettings.FEATURE_LEVEL;
     private NodeOptions options = NodeOptions.DEFAULTS;
@@ -583,6 +584,12 @@ public final class RaftHost implements AutoCloseable {
     /** See {@link RaftNodeBuilder#requireAllFounders}; applies to every group but a new shard. */
     public Builder requireAllFounders(boolean isRequired) {
       this.requiresAllFounders = isRequired;
+      return this;
+    }
+
+    /** See {@link RaftNodeBuilder#foundWithoutOrder}. */
+    public Builder foundWithoutOrder(boolean isAllowed) {
+      this.foundsWithoutOrder = isAllowed;
       return this;
     }
 
@@ -694,6 +701,7 @@ public final class RaftHost implements AutoCloseable {
               listener,
               machineDirectory,
               requiresAllFounders,
+              foundsWithoutOrder,
               backgroundThreads,
               maxFeatureLevel),
           traces);

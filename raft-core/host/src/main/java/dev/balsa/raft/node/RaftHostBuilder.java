@@ -139,6 +139,12 @@ public final class RaftHostBuilder {
     return this;
   }
 
+  /** See {@link RaftNodeBuilder#foundWithoutOrder}. */
+  public RaftHostBuilder foundWithoutOrder(boolean isAllowed) {
+    launch.foundsWithoutOrder = isAllowed;
+    return this;
+  }
+
   /**
    * Joins an existing cluster through these {@code host:port} addresses of its hosts. Groups for
    * which no members are named wait to be admitted.

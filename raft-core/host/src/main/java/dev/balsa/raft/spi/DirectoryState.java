@@ -260,6 +260,18 @@ public final class DirectoryState {
   }
 
   /**
+   * As {@link #obstacleToRepair}, for this directory's readable logs. Once a peer has bound the id
+   * to another directory, the founders in a log that never had a leader are out of date.
+   */
+  public @Nullable String obstacleToSettingAside(long self, Map<Long, Membership> groups) {
+    Map<Long, Membership> current = new TreeMap<>(groups);
+    if (refusal() == HandshakeRefusal.WRONG_INCARNATION) {
+      current.values().removeIf(membership -> membership.id().index() == 0);
+    }
+    return obstacleToRepair(self, current);
+  }
+
+  /**
    * Why peers could not repair a member whose groups last had these configurations, for people;
    * null if they may. Such a member's files must stay where they are.
    */

@@ -11,6 +11,7 @@ import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.MemberId;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -220,6 +221,15 @@ public interface Transport extends AutoCloseable {
    */
   default Optional<X509TrustManager> peerTrust() {
     return Optional.empty();
+  }
+
+  /**
+   * The longest time that a running member with this transport needs to connect to a peer that has
+   * just begun to listen; 3 s by default. An order to found a cluster waits that long after the
+   * start, so that the members of an existing cluster can object. Called by any thread.
+   */
+  default Duration maxRedialDelay() {
+    return Duration.ofSeconds(3);
   }
 
   @Override

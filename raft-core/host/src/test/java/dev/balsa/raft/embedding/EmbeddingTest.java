@@ -66,6 +66,7 @@ class EmbeddingTest {
     Transport transport = network.transport("a");
     try (RaftNode<String> node =
         RaftNode.<String>builder()
+            .foundWithoutOrder(true)
             .self(1)
             .storage(storage)
             .transport(transport)
@@ -122,6 +123,7 @@ class EmbeddingTest {
   private static RaftNode<String> start(
       long id, long starts, MemoryNetwork network, String... members) throws IOException {
     return RaftNode.<String>builder()
+        .foundWithoutOrder(true)
         .self(id)
         .storage(new MemoryLogEngine(new LogIdentity(5, new MemberId(id, 99), starts)))
         .transport(network.transport(Members.of(members).addresses().get(id)))
@@ -160,7 +162,11 @@ class EmbeddingTest {
     LogEngine storage = new MemoryLogEngine(new LogIdentity(5, new MemberId(1, 99), 1));
     Transport transport = MemoryNetwork.synchronous().transport("a");
     RaftHost host =
-        RaftHost.manualBuilder(HostThreads.clock()).storage(storage).transport(transport).build();
+        RaftHost.manualBuilder(HostThreads.clock())
+            .foundWithoutOrder(true)
+            .storage(storage)
+            .transport(transport)
+            .build();
     RaftNode<String> colour = host.group(1, new Register(), members);
     RaftNode<String> size = host.group(2, new Register(), members);
     HostThreads threads = HostThreads.start(host, "shop");

@@ -24,6 +24,7 @@ class JobQueueTest {
 
   private static RaftNode<Job> start(MemoryLogEngine storage, JobQueue queue) throws IOException {
     return RaftNode.<Job>builder()
+        .foundWithoutOrder(true)
         .self(1)
         .storage(storage)
         .transport(MemoryNetwork.synchronous().transport("a"))

@@ -45,6 +45,7 @@ class ApplyPoolTest {
 
   private static RaftHost build(Consumer<NodeOptions.Builder> changes) {
     return RaftHost.manualBuilder(HostThreads.clock())
+        .foundWithoutOrder(true)
         .storage(TestCluster.disk(1, 1))
         .transport(MemoryNetwork.synchronous().transport("a"))
         .options(options -> options.tick(Duration.ofMillis(10)))

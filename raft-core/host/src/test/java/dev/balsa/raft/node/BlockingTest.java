@@ -56,6 +56,7 @@ class BlockingTest {
 
   private RaftNodeBuilder<Integer> builder() {
     return RaftNode.<Integer>builder()
+        .foundWithoutOrder(true)
         .self(ID)
         .storage(disk)
         .transport(network.transport("a"))

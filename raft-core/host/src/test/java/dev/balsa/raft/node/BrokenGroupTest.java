@@ -38,6 +38,7 @@ class BrokenGroupTest {
   private void start() throws IOException {
     host =
         RaftHost.manualBuilder(() -> nanos)
+            .foundWithoutOrder(true)
             .storage(disk)
             .transport(transport)
             .listener(listener)
@@ -246,7 +247,12 @@ class BrokenGroupTest {
   /** One that could not be added is none of those that the host still runs for. */
   @Test
   void theHostStopsWithTheLastGroupThatWasAdded() throws Exception {
-    RaftHost small = RaftHost.manualBuilder(() -> nanos).storage(disk).transport(transport).build();
+    RaftHost small =
+        RaftHost.manualBuilder(() -> nanos)
+            .foundWithoutOrder(true)
+            .storage(disk)
+            .transport(transport)
+            .build();
     disk.bootstrap(3, new SnapshotMetadata(new EntryId(1, 5), ALONE.membership()));
     assertThatThrownBy(() -> small.group(3, new Tally(), null)).hasMessageContaining("is missing");
     RaftNode<Integer> last = small.group(1, new Unlinkable(), ALONE);

@@ -44,6 +44,7 @@ class CallbackIsolationTest {
   private static RaftNode<Boolean> start(boolean isOnLoop) throws Exception {
     RaftNode<Boolean> node =
         RaftNode.<Boolean>builder()
+            .foundWithoutOrder(true)
             .self(1)
             .storage(TestCluster.disk(1, 1))
             .transport(new DirectNetwork().transport())

@@ -142,6 +142,7 @@ class LogWorkerTest {
   void lead() throws IOException {
     host =
         RaftHost.manualBuilder(() -> nanos)
+            .foundWithoutOrder(true)
             .storage(engine)
             .transport(MemoryNetwork.turnedByHand().transport("here"))
             .build();
@@ -305,6 +306,7 @@ class LogWorkerTest {
     for (int i = 0; i < 2; i++) {
       RaftHost one =
           RaftHost.manualBuilder(() -> nanos)
+              .foundWithoutOrder(true)
               .storage(engines.get(i))
               .transport(network.transport("m" + i))
               .build();

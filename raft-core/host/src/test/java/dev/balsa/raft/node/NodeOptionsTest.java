@@ -75,6 +75,7 @@ class NodeOptionsTest {
   void aNodeKeepsWhatWasChangedBefore() throws Exception {
     try (RaftNode<Integer> node =
         RaftNode.<Integer>builder()
+            .foundWithoutOrder(true)
             .self(1)
             .storage(TestCluster.disk(1, 100))
             .transport(new SilentTransport(Long.MAX_VALUE))

@@ -111,6 +111,7 @@ class SlowGroupTest {
   private RaftHost host(long id, int applyThreads) throws IOException {
     RaftHost host =
         RaftHost.builder()
+            .foundWithoutOrder(true)
             .self(id)
             .storage(TestCluster.disk(id, id))
             .transport(network.transport("m" + id))
@@ -258,6 +259,7 @@ class SlowGroupTest {
             NodeOptions.DEFAULTS,
             NodeListener.NONE,
             root,
+            false,
             false,
             2,
             HostSettings.FEATURE_LEVEL);

@@ -58,6 +58,7 @@ class SlowRestoreTest {
 
   private RaftNodeBuilder<Integer> builder(long id) {
     return RaftNode.<Integer>builder()
+        .foundWithoutOrder(true)
         .self(id)
         .storage(TestCluster.disk(id, 1))
         .transport(network.transport("m" + id))

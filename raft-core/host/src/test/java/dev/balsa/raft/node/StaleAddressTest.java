@@ -51,6 +51,7 @@ class StaleAddressTest {
   private void start(String... addresses) throws IOException {
     member.host =
         RaftHost.manualBuilder(() -> nanos)
+            .foundWithoutOrder(true)
             .storage(member.disk)
             .transport(transport)
             .options(

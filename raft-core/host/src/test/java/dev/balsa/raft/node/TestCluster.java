@@ -69,6 +69,15 @@ public final class TestCluster {
     }
   }
 
+  /** Restarts the members without the tests' switch, so that they wait for an order. */
+  void requireOrder() {
+    for (TestMember member : all()) {
+      member.needsOrder = true;
+      crash(member.id);
+      start(member.id);
+    }
+  }
+
   public static MemoryLogEngine disk(long id, long incarnation) {
     return new MemoryLogEngine(new LogIdentity(CLUSTER, new MemberId(id, incarnation), 1));
   }

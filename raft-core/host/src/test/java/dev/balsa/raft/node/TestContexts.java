@@ -18,6 +18,15 @@ public final class TestContexts {
       NodeOptions options,
       NodeListener listener) {
     return new HostContext(
-        clock, storage, transport, options, listener, null, false, 1, HostSettings.FEATURE_LEVEL);
+        clock,
+        storage,
+        transport,
+        options,
+        listener,
+        null,
+        false,
+        false,
+        1,
+        HostSettings.FEATURE_LEVEL);
   }
 }

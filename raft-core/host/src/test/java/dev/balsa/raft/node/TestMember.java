@@ -36,6 +36,7 @@ public final class TestMember implements NodeListener {
   Throwable fatal;
   boolean requiresAllFounders;
   boolean foundsByMajority;
+  boolean needsOrder;
   int maxFeatureLevel = RaftHost.supportedFeatureLevel();
 
   /** Whom it asks to be admitted, null if it is among the first members. */
@@ -57,6 +58,7 @@ public final class TestMember implements NodeListener {
     machines.clear();
     host =
         RaftHost.manualBuilder(clock)
+            .foundWithoutOrder(!needsOrder)
             .storage(disk)
             .transport(transport)
             .options(options)

@@ -77,6 +77,7 @@ class ThreadsTest {
       machines.add(machine);
       nodes.add(
           RaftNode.<Integer>builder()
+              .foundWithoutOrder(true)
               .self(id)
               .storage(TestCluster.disk(id, id))
               .transport(network.transport())
@@ -247,6 +248,7 @@ class ThreadsTest {
     MemoryLogEngine disk = TestCluster.disk(4, 4);
     RaftNodeBuilder<Integer> builder =
         RaftNode.<Integer>builder()
+            .foundWithoutOrder(true)
             .self(4)
             .storage(disk)
             .transport(network.transport("taken"))
@@ -265,6 +267,7 @@ class ThreadsTest {
     MemoryLogEngine disk = TestCluster.disk(4, 4);
     RaftNodeBuilder<Integer> builder =
         RaftNode.<Integer>builder()
+            .foundWithoutOrder(true)
             .self(5)
             .storage(disk)
             .transport(new DirectNetwork().transport())

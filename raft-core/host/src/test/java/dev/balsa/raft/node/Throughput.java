@@ -49,6 +49,7 @@ public final class Throughput {
     for (long id = 1; id <= 3; id++) {
       nodes.add(
           RaftNode.<Integer>builder()
+              .foundWithoutOrder(true)
               .self(id)
               .storage(TestCluster.disk(id, id))
               .transport(network.transport())

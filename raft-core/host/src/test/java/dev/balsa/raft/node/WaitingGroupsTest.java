@@ -416,6 +416,7 @@ class WaitingGroupsTest {
             LogEngine.class.getClassLoader(), new Class<?>[] {LogEngine.class}, paced);
     one.host =
         RaftHost.manualBuilder(cluster::nanos)
+            .foundWithoutOrder(true)
             .storage((LogEngine) engine)
             .transport(cluster.network.transport("m9"))
             .build();

@@ -23,6 +23,10 @@ public enum ProblemKind {
   MIXED_PROGRAMS(
       "the program for one group still runs on %1$s, and the sharded one on other hosts",
       "Hosts with the sharded program may not serve. Nothing is lost."),
+  /** No host that has answered has ever had a leader, so all wait for the order to found. */
+  NOT_FOUNDED(
+      "%2$s: no leader has ever run on the directories of %1$s",
+      "Requests fail. Founding a cluster that exists elsewhere would serve the wrong data."),
   /** Too few voters run, reach each other, or can write. */
   NO_QUORUM("%2$s: no quorum without %1$s", "Requests fail. Nothing is lost yet."),
   /** A power cut has left a write incomplete, and an absent voter may have it intact. */

@@ -21,6 +21,26 @@ record QuorumRules(ServiceRules service, GroupView group) {
   /** One step, such as storing or loading a copy, takes under a minute for each gigabyte. */
   private static final long STALL_MINUTES = 5;
 
+  /** A member that a peer has recognized as emptied belongs to a cluster that exists. */
+  boolean findNoFounding() {
+    List<Long> waiting = group.hosts(each -> each.has(ProblemKind.NOT_FOUNDED));
+    if (waiting.isEmpty()
+        || group.current.stream()
+            .anyMatch(
+                each ->
+                    each.has(REPAIR_BLOCKED)
+                        || each.has(ProblemKind.REPAIRING)
+                        || !(waiting.contains(each.host()) || each.members().isEmpty()))) {
+      return false;
+    }
+    Step init =
+        group
+            .step(Action.INIT, List.of())
+            .losing("only for a new, restored or imported cluster, with all its founders running");
+    group.add(ProblemKind.NOT_FOUNDED, waiting, "", group.step(Action.FIND_CLUSTER, waiting), init);
+    return true;
+  }
+
   boolean findLostShard() {
     if (group.shard == null || !group.shard.isIn(Phase.LOST)) {
       return false;

@@ -13,6 +13,7 @@ import dev.balsa.raft.node.HaltedEntry;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RepairStatus;
+import dev.balsa.raft.node.ReplicaCondition.Limit;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -171,6 +172,7 @@ record ReplicaReport(
           "");
       found.byName.putAll(SessionTableRules.findingsOf(node));
       found.add(ProblemKind.NOT_ADMITTED, !isShard && !status.membership().contains(self), "");
+      found.add(ProblemKind.NOT_FOUNDED, node.condition().has(Limit.NOT_FOUNDED), "");
       found.add(ProblemKind.NO_LEADER, status.leader() == 0, "");
     }
     // A move removes and stops a shard's replica in ordinary work.

@@ -170,7 +170,10 @@ final class ServiceRules {
       return;
     }
     replicas.findLocalFaults();
-    if (quorum.findLostShard() || quorum.findNoQuorum() || replicas.findHalt()) {
+    if (quorum.findNoFounding()
+        || quorum.findLostShard()
+        || quorum.findNoQuorum()
+        || replicas.findHalt()) {
       return;
     }
     replicas.findRepairs();

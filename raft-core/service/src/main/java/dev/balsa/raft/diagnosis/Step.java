@@ -37,6 +37,8 @@ public record Step(Action action, List<Long> groups, List<Long> hosts, long numb
         "check that large packets reach %s from the other hosts (MTU, tunnels, firewalls), and then the disk there"),
     UNBLOCK_LOOP(
         "take a thread dump of %s, and restart it if an event loop is blocked outside the state machine and the storage"),
+    FIND_CLUSTER(
+        "if this cluster has run before, check that the data volumes of %s are mounted, and start its other members"),
     MOUNT_DATA("restart %s on the latest data directories; check that the volumes are mounted"),
     EMPTY_HOSTS("stop %s, move the data directories away, and start empty with join"),
     START_EMPTY("if only the disks are lost, start %s empty with join, and skip the rest"),
@@ -64,6 +66,7 @@ public record Step(Action action, List<Long> groups, List<Long> hosts, long numb
     DEPLOY_BUILD(
         "restart %s with the build that the other hosts run; the log there shows how to mend a new build"),
     STATUS("status"),
+    INIT("init"),
     RECOVER("recover %2$s"),
     RECOVER_FROM("recover %2$s --from %1$s"),
     REINSTATE("reinstate %2$s --host %1$s"),

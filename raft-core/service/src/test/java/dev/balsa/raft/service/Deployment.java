@@ -139,6 +139,7 @@ final class Deployment {
     transports.put(id, network.transport("m" + id));
     RaftHost host =
         RaftHost.manualBuilder(() -> millis * 1_000_000)
+            .foundWithoutOrder(true)
             .maxFeatureLevel(level)
             .storage(disks.computeIfAbsent(id, any -> TestCluster.disk(id, 100 * id)))
             .transport(transports.get(id))

@@ -114,6 +114,7 @@ final class Group {
     transports.put(id, network.transport("m" + id));
     RaftHost.Builder builder =
         RaftHost.manualBuilder(clockOf(id))
+            .foundWithoutOrder(true)
             .maxFeatureLevel(level)
             .storage(disks.get(id))
             .transport(transports.get(id))

@@ -449,6 +449,7 @@ class HaltTest {
       throws Exception {
     RaftNode<Applied<Long>> node =
         RaftNode.<Applied<Long>>builder()
+            .foundWithoutOrder(true)
             .self(1)
             .storage(TestCluster.disk(1, 100))
             .transport(MemoryNetwork.synchronous().transport("m1"))

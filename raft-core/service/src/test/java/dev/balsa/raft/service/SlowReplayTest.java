@@ -80,6 +80,7 @@ class SlowReplayTest {
   private static <R> RaftNode<R> start(
       StateMachine<R> machine, MemoryLogEngine disk, Duration requestTimeout) throws IOException {
     return RaftNode.<R>builder()
+        .foundWithoutOrder(true)
         .self(1)
         .storage(disk)
         .transport(MemoryNetwork.synchronous().transport("m1"))

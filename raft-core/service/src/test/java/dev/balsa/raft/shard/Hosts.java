@@ -106,6 +106,7 @@ final class Hosts {
         };
     transports.put(id, network.transport(addresses.getOrDefault(id, "m" + id)));
     return RaftHost.manualBuilder(clock)
+        .foundWithoutOrder(true)
         .maxFeatureLevel(featureLevel)
         .storage(disks.computeIfAbsent(id, any -> TestCluster.disk(id, 100 * id)))
         .transport(transports.get(id))

@@ -69,6 +69,7 @@ public final class ManualShards implements AutoCloseable {
     logs.compute(id, (any, log) -> log == null ? TestCluster.disk(id, 100 * id) : log.reopen());
     RaftHost host =
         RaftHost.manualBuilder(clock)
+            .foundWithoutOrder(true)
             .storage(logs.get(id))
             .transport(transports.get(id))
             .machineDirectory(root.resolve("host-" + id))

@@ -94,7 +94,12 @@ class ShardBackupTest {
       hosts.addresses.put(id, "new" + id);
       hosts.versions.put(id, backup.part(Shards.CATALOG_GROUP).applicationVersion());
       Directory directory = new Directory(hosts, id, 500 + id);
-      var host = RaftHost.builder().self(id).storage(directory).bootstrap(hosts.founders, token);
+      var host =
+          RaftHost.builder()
+              .foundWithoutOrder(true)
+              .self(id)
+              .storage(directory)
+              .bootstrap(hosts.founders, token);
       assertThat(Shards.restore(host, backup, options)).isEqualTo(RestoreResult.RESTORED);
       assertThat(Shards.restore(host, backup, options)).isEqualTo(RestoreResult.UNCHANGED);
       directory.open();
@@ -147,7 +152,11 @@ class ShardBackupTest {
     assertThat(addOnce(2, "kept")).isOne();
     long session = hosts.await(hosts.on(2).client(SHARD).openSession()).id();
     Backup backup = backUp();
-    var older = RaftNode.<Applied<Long>>builder().group(SHARD).stateMachine(new Leases(1));
+    var older =
+        RaftNode.<Applied<Long>>builder()
+            .foundWithoutOrder(true)
+            .group(SHARD)
+            .stateMachine(new Leases(1));
     assertThatThrownBy(() -> older.restore(backup)).hasMessageContaining("application version 2");
     assertThat(addOnce(2, "later")).isEqualTo(2);
     long laterSession = hosts.await(hosts.on(2).client(SHARD).openSession()).id();
@@ -217,6 +226,7 @@ class ShardBackupTest {
     Directory directory = new Directory(hosts, 3, 603);
     Shards.restore(
         RaftHost.builder()
+            .foundWithoutOrder(true)
             .self(3)
             .storage(directory)
             .transport(hosts.network.transport("new3"))
@@ -398,7 +408,7 @@ class ShardBackupTest {
   void aShardedBackupIsNotRestoredAsPlainGroups() throws IOException {
     hosts.begin();
     Backup backup = backUp();
-    assertThatThrownBy(() -> RaftHost.builder().restore(backup))
+    assertThatThrownBy(() -> RaftHost.builder().foundWithoutOrder(true).restore(backup))
         .hasMessageContaining("use Shards.restore");
   }
 

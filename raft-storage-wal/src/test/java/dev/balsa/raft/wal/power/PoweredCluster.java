@@ -60,6 +60,7 @@ final class PoweredCluster {
         transport = network.transport("m" + id);
         host =
             RaftHost.manualBuilder(() -> nanos)
+                .foundWithoutOrder(true)
                 .storage(log)
                 .transport(transport)
                 .options(OPTIONS)

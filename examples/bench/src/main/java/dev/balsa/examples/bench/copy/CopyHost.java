@@ -20,6 +20,7 @@ final class CopyHost implements Questions.Handler {
   private CopyHost(String[] arguments) throws IOException {
     server =
         BalsaServer.sharded(Rows.PROTOCOL, id -> Rows.machine(arguments[2]), (rows, query) -> 0L)
+            .host(host -> host.foundWithoutOrder(true))
             .defaults(Map.of("id", arguments[0], "data-dir", arguments[1]))
             .start(Arrays.copyOfRange(arguments, 3, arguments.length));
   }

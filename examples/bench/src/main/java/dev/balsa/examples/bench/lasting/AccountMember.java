@@ -19,6 +19,7 @@ public final class AccountMember implements Questions.Handler {
   private AccountMember(String[] arguments) throws IOException {
     server =
         BalsaServer.of(Account.PROTOCOL, new Account(), (account, query) -> account.state())
+            .host(host -> host.foundWithoutOrder(true))
             .defaults(Map.of("id", arguments[0], "data-dir", arguments[1]))
             .start(Arrays.copyOfRange(arguments, 2, arguments.length));
   }

@@ -90,6 +90,7 @@ final class Cluster implements AutoCloseable {
     Wal wal = Wal.open(log(id));
     RaftHost host =
         RaftHost.manualBuilder(() -> nanos)
+            .foundWithoutOrder(true)
             .storage(wal)
             .machineDirectory(databases(id))
             .transport(transport)

@@ -19,6 +19,8 @@ import dev.balsa.remote.proto.Empty;
 import dev.balsa.remote.proto.Failure;
 import dev.balsa.remote.proto.HaltReport;
 import dev.balsa.remote.proto.HostReport;
+import dev.balsa.remote.proto.InitReport;
+import dev.balsa.remote.proto.InitRequest;
 import dev.balsa.remote.proto.MoveRequest;
 import dev.balsa.remote.proto.Placement;
 import dev.balsa.remote.proto.RecoveryReport;
@@ -29,8 +31,10 @@ import dev.balsa.remote.proto.SqlAnswer;
 import dev.balsa.remote.proto.SqlRequest;
 import dev.balsa.remote.proto.Target;
 import dev.balsa.remote.proto.VersionRequest;
+import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -79,6 +83,22 @@ final class AdminService extends AdminGrpc.AdminImplBase {
                 .thenCombine(shards().hosts(), Reports::placement)
                 .thenApply(placement -> Reports.withDeleted(placement, shards().localView()))
                 .thenCombine(shards().unexpectedReplicas(), StoredReplicas::addTo));
+  }
+
+  @Override
+  public void init(InitRequest in, StreamObserver<InitReport> out) {
+    serve(
+        Action.ADMINISTER,
+        0,
+        out,
+        () -> {
+          log("Init", in);
+          CompletableFuture<Boolean> order =
+              groups.main().found(Duration.ofMillis(in.getTimeoutMillis()));
+          // An operator who has interrupted the command must not find a cluster founded later.
+          Context.current().addListener(ended -> order.cancel(false), Runnable::run);
+          return order.thenApply(isNew -> InitReport.newBuilder().setFounded(isNew).build());
+        });
   }
 
   @Override

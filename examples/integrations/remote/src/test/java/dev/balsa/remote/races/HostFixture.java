@@ -84,11 +84,11 @@ final class HostFixture implements NodeListener {
   }
 
   RaftHostBuilder hostBuilder(long self) {
-    return RaftHost.builder().self(self).storage(log()).listener(this);
+    return RaftHost.builder().foundWithoutOrder(true).self(self).storage(log()).listener(this);
   }
 
   RaftNodeBuilder<Object> nodeBuilder(long self) {
-    return RaftNode.builder().self(self).storage(log()).listener(this);
+    return RaftNode.builder().foundWithoutOrder(true).self(self).storage(log()).listener(this);
   }
 
   TypedGroup<Add, Long, IdMachine> startAlone(IdMachine machine) throws IOException {
@@ -107,6 +107,7 @@ final class HostFixture implements NodeListener {
     log.format(ALONE.clusterId(""), 1);
     RaftHost host =
         RaftHost.manualBuilder(() -> System.nanoTime() + aheadNanos.get())
+            .foundWithoutOrder(true)
             .storage(log.open())
             .transport(ThreadedTransport.alone())
             .options(options(run))

@@ -60,6 +60,7 @@ final class InboxScenario {
               NodeListener.NONE,
               null,
               false,
+              false,
               1,
               HostSettings.FEATURE_LEVEL);
       new InboxScenario(run, context).useAndStop(context);

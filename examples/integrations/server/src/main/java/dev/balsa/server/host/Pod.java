@@ -143,7 +143,8 @@ final class Pod {
    * The addresses through which this pod joins; empty if it is a founder.
    *
    * <p>The first election needs all founders, so one founder with data prevents a second founding.
-   * That leaves the case that only later pods have data, so an empty founder asks them first.
+   * If only later pods have data, an empty founder would wait for them to dial it, and the founders
+   * may have been removed. So it asks them first.
    *
    * @param isRestoring whether the founders start from a backup, which changes the cluster id
    */

@@ -55,6 +55,8 @@ final class MemberNode {
           .stateMachine(machine)
           .listener(listener)
           .requireAllFounders(true)
+          // As etcd does with --initial-cluster-state=new, on which its users' scripts rely.
+          .foundWithoutOrder(true)
           .loop(loops.raft())
           .options(
               options ->

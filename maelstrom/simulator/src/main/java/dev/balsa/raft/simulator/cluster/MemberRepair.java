@@ -77,13 +77,6 @@ public final class MemberRepair {
     return stage == Stage.INTACT;
   }
 
-  /** Whether it would found the cluster again if other founders did. */
-  public boolean takesItselfForNew() {
-    // It may have reported the loss while its disk was full, and then forgets it at a restart.
-    return !isIntact()
-        && (stage == Stage.EMPTIED || (stage == Stage.REPLACEMENT && member.disk().looksNew()));
-  }
-
   /** Whether it is a backup that the member has not recognized yet. */
   public boolean isOlderCopy() {
     return stage == Stage.OLDER_COPY;

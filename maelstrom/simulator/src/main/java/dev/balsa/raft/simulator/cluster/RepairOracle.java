@@ -143,25 +143,4 @@ public record RepairOracle(World<?> world) {
     }
     return log.snapshot().membership();
   }
-
-  /**
-   * Whether this member's disk may be emptied. A quorum of founders that know of no binding would
-   * found the cluster again, which no member can detect.
-   */
-  public boolean mayBeEmptied(SimulatedMember<?> member) {
-    return !Quorums.isQuorum(
-        world.bootstrap().membership(), id -> id == member.id() || isBlank(world.member(id)));
-  }
-
-  private static boolean allowsReplacement(Membership membership) {
-    return MEMBER_REPLACEMENT.isOn(membership.featureLevel())
-        && membership.members().stream().anyMatch(each -> each.memberId().incarnation() != 0);
-  }
-
-  private static boolean isBlank(SimulatedMember<?> founder) {
-    MemberRepair repair = founder.repair();
-    return repair.takesItselfForNew()
-        || repair.isOlderCopy()
-        || (!founder.observed().isLater() && !allowsReplacement(lastConfigurationOf(founder)));
-  }
 }

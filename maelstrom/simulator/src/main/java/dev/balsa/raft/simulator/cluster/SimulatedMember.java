@@ -199,10 +199,10 @@ public final class SimulatedMember<R> extends Machine {
         .on(cause instanceof LostWritesException ? Situation.END_LOST : Situation.DAMAGE_FOUND);
   }
 
-  /** It stays down if nothing would restart it, or if it could found the cluster again. */
+  /** It stays down if nothing would restart it. */
   private void followAdviceToEmpty() {
     world.marks().on(Excuse.CONFIGURATION_LOST);
-    if (isSupervised() && world.oracle().mayBeEmptied(this)) {
+    if (isSupervised()) {
       repair.emptyBeforeNextStart();
       exit();
     } else {

@@ -69,7 +69,7 @@ public enum Excuse {
       OPERATOR, "the simulator cancelled a rollback because a new group had the newer level"),
   KEPT_JAR(BOOKKEEPING, "a kept jar was not scanned for clocks and random numbers"),
   SECOND_FOUNDING(
-      DATA_LOST, "founders that could not know of the group founded it again and took writes"),
+      DATA_LOST, "the operator ordered emptied founders to found again, and they took writes"),
   ENDS_AFTER_COPY(
       BOOKKEEPING, "an undetectable older copy voted, and the operator made no further mistake"),
   COPY_LOSES_WRITES(

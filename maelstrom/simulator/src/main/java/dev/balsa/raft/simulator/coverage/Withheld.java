@@ -30,7 +30,6 @@ public enum Withheld {
   UNREPAIRABLE_CHANGE("a membership change that leaves too few voters or copies for repair"),
 
   // Directories.
-  FOUNDING_QUORUM("an empty or older disk that would let founders found the cluster again"),
   SOLE_VOTER_COPY("an older copy of a member that no peer could refuse or repair"),
   UNBOUND_DIRECTORY("an empty disk before all peers know the member's directory"),
   SECOND_DIRECTORY("a second wrong directory at once, without repair"),

@@ -23,11 +23,7 @@ public final class DirectoryFaults {
       return RepairFaults.emptyDisk(world, chance);
     }
     SimulatedMember<?> member = world.anyMember(chance);
-    // Who has begun the cluster alone would begin it anew: it asks nobody, so nobody can refuse it.
-    boolean isLoneFounder =
-        Quorums.isQuorum(world.bootstrap().membership(), id -> id == member.id());
-    if (!world.marks().allows(!isLoneFounder, Withheld.FOUNDING_QUORUM)
-        || !mayReplace(world, member)
+    if (!mayReplace(world, member)
         || !world.marks().allows(isKnownByDirectory(world, member), Withheld.UNBOUND_DIRECTORY)) {
       return null;
     }

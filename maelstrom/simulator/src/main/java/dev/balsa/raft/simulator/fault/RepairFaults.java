@@ -179,11 +179,7 @@ public final class RepairFaults {
   /** An older copy that turns out to be undetectable is emptied, so that has to be allowed. */
   private static boolean replace(
       World<?> world, SimulatedMember<?> member, SimulatedFileSystem content) {
-    boolean isAllowed =
-        world.isOpen()
-            && isExposed(world, member)
-            && member.disk().mayBeReplaced()
-            && world.marks().allows(world.oracle().mayBeEmptied(member), Withheld.FOUNDING_QUORUM);
+    boolean isAllowed = world.isOpen() && isExposed(world, member) && member.disk().mayBeReplaced();
     if (isAllowed) {
       member.replaceDisk(content);
     }

@@ -58,6 +58,7 @@ public abstract class Cluster<M extends Machine> {
 
   private final Triggers triggers;
   private final LevelUpgrade levels;
+  private final FoundingOperator orders;
   private final ReplacementChecker replacements;
   private final Map<Long, FailingCommands> failingCommands = new TreeMap<>();
   private final boolean setsLeases;
@@ -77,6 +78,7 @@ public abstract class Cluster<M extends Machine> {
     this.trace = new Trace(scheduler);
     this.triggers = new Triggers(marks, trace);
     this.levels = new LevelUpgrade(this);
+    this.orders = new FoundingOperator(this);
     this.replacements = new ReplacementChecker(this);
     this.groups = new Groups(options, this::onViolation);
     this.turnDelays = chance.fork("turn delays");
@@ -281,6 +283,10 @@ public abstract class Cluster<M extends Machine> {
   /** The feature levels that the hosts support. */
   public final LevelUpgrade levels() {
     return levels;
+  }
+
+  public final FoundingOperator orders() {
+    return orders;
   }
 
   public final ReplacementChecker replacements() {

@@ -114,6 +114,7 @@ public final class HostProcess implements Turns.Member {
     agents.forEach(agent -> turns.add(new Turns(agent, this, cluster.scheduler()::now)));
     started.beforeStart();
     host().start();
+    cluster.orders().onStarted(machine, host());
   }
 
   private TraceSink traceOf(Program running, Watch watch) {
@@ -134,6 +135,7 @@ public final class HostProcess implements Turns.Member {
         machine.later(
             machine.chance().between(0, cluster.timeouts(2)), () -> setLeases(watch.group()));
       } else if (event instanceof TraceEvent.Configured configured) {
+        cluster.orders().onConfigured(watch, configured.membership());
         cluster.levels().onConfigured(machine, watch.group(), configured.membership());
       }
       if (!(event instanceof TraceEvent.Ticked || event instanceof TraceEvent.HandedOut)) {

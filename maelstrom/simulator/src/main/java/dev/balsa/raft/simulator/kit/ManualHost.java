@@ -50,7 +50,7 @@ final class ManualHost {
   }
 
   ManualHost(RaftHost.Builder builder, Clock clock) {
-    this.host = builder.transport(new NoPeers()).build();
+    this.host = builder.transport(new NoPeers()).foundWithoutOrder(true).build();
     this.clock = clock;
     this.loop =
         host.agents().stream().filter(each -> each.name().equals("loop")).findAny().orElseThrow();

@@ -60,7 +60,10 @@ public final class Fleet extends Cluster<Site> {
       attach(new Site(address, this));
     }
     this.founders = membersOf(members());
-    groups().allowSecondFoundings();
+    if (chance.fork("careless orders").oneIn(2)) {
+      orders().becomeCareless();
+      groups().allowSecondFoundings();
+    }
   }
 
   private static NodeOptions drawOptions(SeededRandom chance, Set<Feature> features) {

@@ -141,6 +141,9 @@ final class FoundingChecker {
   private void onFounding(Replica leader, Membership first) {
     if (!real(leader.group).isNone()) {
       fleet.marks().on(Situation.FOUNDED_TWICE);
+      if (!fleet.orders().isCareless()) {
+        violated(leader + " founds the group again without an order");
+      }
     }
     if (leader.votes.size() + 1 >= first.members().size()) {
       return;

@@ -19,6 +19,7 @@ import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.Transport;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -389,6 +390,11 @@ public final class SimulatedTransport implements Transport {
             0,
             "stranger:7000",
             RaftHost.supportedFeatureLevel()));
+  }
+
+  @Override
+  public Duration maxRedialDelay() {
+    return Duration.ofNanos(LONGEST_PAUSE);
   }
 
   private void retryLater(long id, Peer peer) {

@@ -232,6 +232,7 @@ final class Backups {
     world.members().forEach(Server::retire);
     world.founders = Cluster.membersOf(founders.stream().mapToLong(Server::id));
     world.groups().onClusterRestored();
+    world.orders().expectNewCluster();
     world.operator.live.forEach(this::setBack);
     for (Server<?> host : founders) {
       Volume log = Volume.empty(host.id());

@@ -53,6 +53,8 @@ class DrillsTest {
     undrilled.remove("problem-" + ProblemKind.STATE_UNENCODABLE);
     // It needs a power cut beside a voter that stays away. PowerCutDrillsTest follows this advice.
     undrilled.remove("problem-" + ProblemKind.TORN_WRITE);
+    // The simulated operator gives the order by itself. InitCommandTest follows this advice.
+    undrilled.remove("problem-" + ProblemKind.NOT_FOUNDED);
     for (int i = 0; i < drills.size(); i++) {
       // The later drills get even seeds, which have databases.
       long seed = i < 11 ? i + 1L : 2;

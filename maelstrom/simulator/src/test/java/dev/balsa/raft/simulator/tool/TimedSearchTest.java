@@ -101,7 +101,7 @@ class TimedSearchTest {
 
   @Test
   void withheldFaultsAreCountedByReason() throws InterruptedException {
-    // A sole member would found the cluster again, and has no database.
+    // A sole member cannot be repaired, and has no database.
     Faults faults =
         Faults.exactly(
             "empty-disk 1000000000 1 0001",
@@ -118,7 +118,7 @@ class TimedSearchTest {
 
     assertThat(out.toString())
         .contains(
-            "withheld 8 times in 4 seeds: " + Withheld.FOUNDING_QUORUM.reason(),
+            "withheld 8 times in 4 seeds: " + Withheld.UNBOUND_DIRECTORY.reason(),
             "withheld 4 times in 4 seeds: " + Withheld.NO_TARGET.reason(),
             "), withheld 12");
   }

@@ -4,6 +4,7 @@ package dev.balsa.raft.node.context;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.Status;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.NullMarked;
@@ -32,6 +33,13 @@ public final class EstablishedGroups {
   /** Whether this is a configuration of an established group. */
   public static boolean isEstablished(Membership membership) {
     return membership.members().stream().anyMatch(each -> each.memberId().incarnation() != 0);
+  }
+
+  /** Whether a leader has written to this log. A restored or imported state has had none. */
+  public static boolean hasHadLeader(Status status) {
+    return status.membership().id().index() > 0
+        || status.last().index() > status.snapshotIndex()
+        || isEstablished(status.membership());
   }
 
   /** Notes a configuration of one of this host's groups. */

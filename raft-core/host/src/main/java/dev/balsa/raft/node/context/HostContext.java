@@ -130,6 +130,12 @@ public final class HostContext {
   /** Whether the first election of a group needs the votes of all its founders. */
   public final boolean requiresAllFounders;
 
+  /** Whether the host's first group is founded without a call of {@code found}. */
+  public final boolean foundsWithoutOrder;
+
+  /** Whether a group has logged how the cluster will be founded. */
+  public final AtomicBoolean hasLoggedFounding = new AtomicBoolean();
+
   /** Which groups are asked to use strict mode. */
   public final ClusterMode mode;
 
@@ -154,6 +160,7 @@ public final class HostContext {
       NodeListener listener,
       @Nullable Path machineRoot,
       boolean requiresAllFounders,
+      boolean foundsWithoutOrder,
       int backgroundThreads,
       int maxFeatureLevel) {
     this.maxFeatureLevel = maxFeatureLevel;
@@ -162,6 +169,7 @@ public final class HostContext {
     this.snapshotPool = backgroundThreads > 1 ? new MailboxPool() : null;
     this.databasePool = backgroundThreads > 1 ? new MailboxPool() : null;
     this.requiresAllFounders = requiresAllFounders;
+    this.foundsWithoutOrder = foundsWithoutOrder;
     this.mode = new ClusterMode(options);
     this.machineRoot = machineRoot;
     this.databaseDisk = new DatabaseDisk(clock::nanoTime);

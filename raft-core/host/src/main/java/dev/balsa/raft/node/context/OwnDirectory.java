@@ -257,6 +257,18 @@ public final class OwnDirectory {
     return state.replacing(batch);
   }
 
+  /**
+   * Whether a replica can continue on this log when the directory turns out to replace a lost one.
+   * Every founder of a restored cluster has the same first snapshot, because the cluster id is its
+   * hash. That does not hold for an import, and a backup's other shards may have moved since.
+   */
+  public boolean holdsNothingOfItsOwn(Status status) {
+    return status.last().index() == 0
+        || (RestoredId.matches(storage.identity().clusterId())
+            && !EstablishedGroups.hasHadLeader(status)
+            && withdrawals.storedGroups().size() == 1);
+  }
+
   /** Stores that a peer has refused this directory before any group had bound it. */
   public synchronized void onRefusedUnbound() {
     if (!state.wasRefused()) {
@@ -365,7 +377,7 @@ public final class OwnDirectory {
   public @Nullable String obstacle(Map<Long, Membership> groups) {
     return !state.isRepairable()
         ? "repair needs feature level 1, which the peer that refused it did not report"
-        : DirectoryState.obstacleToRepair(storage.identity().member().id(), groups);
+        : state.obstacleToSettingAside(storage.identity().member().id(), groups);
   }
 
   private PeerRefusalException withoutRepair(

@@ -18,6 +18,7 @@ import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RestoreLayout;
 import dev.balsa.raft.node.context.Addresses;
 import dev.balsa.raft.node.context.HostSettings;
+import dev.balsa.raft.node.context.RestoredId;
 import dev.balsa.raft.node.durable.RestoredFiles;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.DirectoryState;
@@ -74,11 +75,6 @@ public record ClusterRestore(
 
   private static final int MAX_CHANGES = 1_024;
 
-  /** The upper 24 bits of a restored cluster's id. */
-  private static final long ID_TAG = 0x0bac09;
-
-  private static final int ID_HASH_BITS = 40;
-
   /** Eight generations of indexes: one for a restore, and seven for recoveries after it. */
   private static final long RESTORE_STRIDE = 8L << 46;
 
@@ -91,13 +87,9 @@ public record ClusterRestore(
    */
   public static void requireNotInterrupted(LogEngine log, long ownClusterId) throws IOException {
     long id = log.identity().clusterId();
-    if (isRestoredCluster(id) && id != ownClusterId && LogDirectory.Contents.of(log).isUnused()) {
+    if (RestoredId.matches(id) && id != ownClusterId && LogDirectory.Contents.of(log).isUnused()) {
       throw new IllegalStateException(INTERRUPTED);
     }
-  }
-
-  static boolean isRestoredCluster(long clusterId) {
-    return clusterId >>> ID_HASH_BITS == ID_TAG;
   }
 
   /** Changes nothing before every check has passed. */
@@ -184,7 +176,7 @@ public record ClusterRestore(
             ? ""
             : "\0" + gap + " " + options.floorIndex() + " " + options.isNewService();
     long hash = founders.clusterId(token + "\0restored from " + backup.info().id() + choices);
-    return (ID_TAG << ID_HASH_BITS) | (hash & ((1L << ID_HASH_BITS) - 1));
+    return RestoredId.of(hash);
   }
 
   /**
@@ -258,7 +250,7 @@ public record ClusterRestore(
         self,
         transport,
         answer ->
-            isRestoredCluster(answer.clusterId()) && address.equals(answer.addresses().get(self)));
+            RestoredId.matches(answer.clusterId()) && address.equals(answer.addresses().get(self)));
   }
 
   /** A cluster that has already run with another directory of this member. */
@@ -344,7 +336,7 @@ public record ClusterRestore(
     log.store(stateOf(log).restoring(isUnfinished));
   }
 
-  private static DirectoryState stateOf(LogEngine log) {
+  private static DirectoryState stateOf(LogEngine log) throws IOException {
     return Objects.requireNonNull(log.directoryState(), "the log has no directoryState()");
   }
 

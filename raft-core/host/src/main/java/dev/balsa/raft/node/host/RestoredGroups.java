@@ -6,6 +6,7 @@ import static dev.balsa.raft.node.context.GroupHealth.CATALOG_GROUP;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.RestoredId;
 import dev.balsa.raft.node.sched.HostLogger;
 import java.io.IOException;
 import java.util.Set;
@@ -28,7 +29,7 @@ final class RestoredGroups {
 
   /** Called for a group that starts while no other runs. */
   static void requireSuitable(HostContext context, long id) throws IOException {
-    if (!ClusterRestore.isRestoredCluster(context.identity.clusterId())) {
+    if (!RestoredId.matches(context.identity.clusterId())) {
       return;
     }
     Set<Long> stored;

@@ -303,7 +303,7 @@ final class OwnRefusals {
     }
     List<Long> empty =
         groups.all().stream()
-            .filter(group -> group.status().last().index() == 0)
+            .filter(group -> context.directory.holdsNothingOfItsOwn(group.status()))
             .map(PeerGroup::id)
             .toList();
     if (!isBound && empty.size() < groups.size()) {

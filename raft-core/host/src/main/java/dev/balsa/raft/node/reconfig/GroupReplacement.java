@@ -302,8 +302,7 @@ public final class GroupReplacement implements GroupPart {
       return;
     }
     isDecided = true;
-    Status status = core.status();
-    if (status.last().index() == 0) {
+    if (context.directory.holdsNothingOfItsOwn(core.status())) {
       core.startAsReplacement(false);
       isRepairing = true;
       // This core would enter a term at its leader's next message, so none is taken until then.

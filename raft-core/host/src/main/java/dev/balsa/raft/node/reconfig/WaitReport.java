@@ -4,7 +4,9 @@ package dev.balsa.raft.node.reconfig;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.raft.node.context.GroupCore;
+import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.peers.PeerGroup;
@@ -102,6 +104,9 @@ public final class WaitReport implements GroupPart {
             .map(MemberId::text)
             .toList();
     String voters = status.membership().voters() + " (unreachable: " + unreachable + ")";
+    if (group.condition().has(Limit.NOT_FOUNDED)) {
+      return "for its first leader among " + voters + ". " + GroupHealth.FOUNDING_ADVICE;
+    }
     return status.last().index() == 0
         ? "for its first leader; add it with the same members on each of "
             + voters

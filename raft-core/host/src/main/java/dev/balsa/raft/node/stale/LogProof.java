@@ -21,6 +21,7 @@ import dev.balsa.raft.node.peers.PeerGroup;
 import dev.balsa.raft.node.peers.PeerReports;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.node.storage.LogWorker;
+import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -130,7 +131,12 @@ public final class LogProof {
     // Its removal was committed, so the group has gone on with all that came before.
     return group.isRemoved()
         ? null
-        : claimOf(group.id(), status.membership(), status.hardState().commit(), status.last());
+        : claimOf(
+            group.id(),
+            status.membership(),
+            status.snapshotIndex(),
+            status.hardState().commit(),
+            status.last());
   }
 
   private @Nullable Claim claimOf(long id, RecoveredLog stored) {
@@ -147,14 +153,24 @@ public final class LogProof {
     return claimOf(
         id,
         membership,
+        stored.snapshot().index(),
         Math.max(commit, stored.snapshot().index()),
         new EntryId(lastTerm, stored.lastIndex()));
   }
 
-  /** Null for a log that holds no user data: nothing, or only the entry that founded the group. */
-  private @Nullable Claim claimOf(long id, Membership membership, long commit, EntryId last) {
+  /**
+   * Null for a log that holds no user data: nothing, or only the entry that founded the group. Also
+   * null for a backup or an import that no leader has taken up here, if a peer has bound this id to
+   * another directory: no client has seen it, and its source remains.
+   */
+  private @Nullable Claim claimOf(
+      long id, Membership membership, long snapshotIndex, long commit, EntryId last) {
+    boolean isUnused =
+        context.directory.state().refusal() == HandshakeRefusal.WRONG_INCARNATION
+            && membership.id().index() == 0
+            && last.index() == snapshotIndex;
     boolean isEmpty =
-        last.index() == 0 || (last.index() == 1 && membership.founding().index() == 1);
+        isUnused || last.index() == 0 || (last.index() == 1 && membership.founding().index() == 1);
     return isEmpty && context.directory.databaseIndex(id) == 0
         ? null
         : new Claim(id, membership, commit, last);

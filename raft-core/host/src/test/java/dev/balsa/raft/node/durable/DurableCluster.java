@@ -90,6 +90,7 @@ final class DurableCluster {
       transport = network.transport("m" + id);
       RaftHost built =
           RaftHost.manualBuilder(() -> nanos)
+              .foundWithoutOrder(true)
               .maxFeatureLevel(maxFeatureLevel)
               .storage(wrapDisk.apply(disk))
               .transport(transport)

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.server.host;
+
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.spi.DataFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Takes the file {@code init} in the data directory as one order to found the cluster. It looks for
+ * as long as the host runs, so that a late file does not remain for a later start.
+ *
+ * <p><b>Threads.</b> One of its own.
+ */
+@NullMarked
+final class InitFile {
+  private static final Logger LOG = LoggerFactory.getLogger(InitFile.class);
+  private static final Duration ORDER_TIME = Duration.ofMinutes(2);
+  private static final long CHECK_MILLIS = 1_000;
+
+  private final Path directory;
+  private final Path file;
+  private final RaftHost host;
+  private boolean hasWarned;
+
+  private InitFile(Path directory, RaftHost host) {
+    this.directory = directory;
+    this.file = directory.resolve("init");
+    this.host = host;
+  }
+
+  static void watch(Path directory, RaftHost host) {
+    ScheduledExecutorService timer =
+        Executors.newSingleThreadScheduledExecutor(
+            task -> {
+              Thread thread = new Thread(task, "balsa-init-file");
+              thread.setDaemon(true);
+              return thread;
+            });
+    var unusedChecks =
+        timer.scheduleWithFixedDelay(
+            new InitFile(directory, host)::check, 0, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+    var unused = host.terminated().whenComplete((done, failure) -> timer.shutdown());
+  }
+
+  private void check() {
+    host.find(Shards.CATALOG_GROUP).or(() -> host.find(1)).ifPresent(this::maybeOrder);
+  }
+
+  private void maybeOrder(RaftNode<?> main) {
+    if (!Files.exists(file)) {
+      return;
+    }
+    try {
+      // Durable first: a file that remained would order a founding at every start.
+      Files.delete(file);
+      DataFiles.syncDirectory(directory);
+    } catch (IOException e) {
+      if (!hasWarned) {
+        LOG.warn("{} is ignored, because it cannot be deleted; let this process do so", file, e);
+      }
+      hasWarned = true;
+      return;
+    }
+    LOG.info("{} orders this member to found the cluster", file);
+    var unused = main.found(ORDER_TIME).whenComplete(this::report);
+  }
+
+  private void report(@Nullable Boolean isNew, @Nullable Throwable failure) {
+    if (failure != null) {
+      LOG.warn("the order in {} has failed: {}", file, failure.getMessage());
+    } else if (Boolean.TRUE.equals(isNew)) {
+      LOG.info("the cluster is founded");
+    } else {
+      LOG.warn("the cluster exists already, so {} had no effect", file);
+    }
+  }
+}

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.server;
+
+import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static dev.balsa.raft.waiting.Waits.DEADLINE;
+import static dev.balsa.raft.waiting.Waits.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.balsa.raft.backup.BackupWriter;
+import dev.balsa.raft.diagnosis.Diagnosis;
+import dev.balsa.raft.diagnosis.HostReport;
+import dev.balsa.raft.diagnosis.Problem;
+import dev.balsa.raft.diagnosis.ProblemKind;
+import dev.balsa.raft.diagnosis.Step;
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.testkit.FreePorts;
+import io.netty.pkitesting.CertificateBuilder;
+import io.netty.pkitesting.X509Bundle;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** A sole founder with peer TLS, which waits for an order although it is on loopback. */
+@Tag("slow")
+class FoundingTest extends Servers {
+  private final List<String> shared = new ArrayList<>();
+
+  @BeforeEach
+  void writeSettings() throws Exception {
+    X509Bundle ca =
+        new CertificateBuilder().subject("CN=ca").setIsCertificateAuthority(true).buildSelfSigned();
+    X509Bundle own =
+        new CertificateBuilder().subject("CN=m").addSanIpAddress("127.0.0.1").buildIssuedBy(ca);
+    shared.add("--peer.cert-file=" + write("crt", own.getCertificatePEM()));
+    shared.add("--peer.key-file=" + write("key", own.getPrivateKeyPEM()));
+    shared.add("--peer.ca-file=" + write("ca", ca.getCertificatePEM()));
+    shared.add("--members=1=" + FreePorts.address());
+  }
+
+  private Path write(String name, String text) throws IOException {
+    return Files.writeString(directory.resolve(name), text);
+  }
+
+  private BalsaServer<Long, Long, Total> startMember(String... own) throws IOException {
+    List<String> arguments = new ArrayList<>(shared);
+    arguments.addAll(List.of(own));
+    return start(arguments.toArray(String[]::new));
+  }
+
+  private void loseDisk(BalsaServer<?, ?, ?> founder) throws IOException {
+    founder.close();
+    Files.move(data(), Files.createTempDirectory(directory, "lost").resolve("data"));
+  }
+
+  @Test
+  void aWaitingMemberIsLiveAndNotReadyUntilTheFileGivesOneOrder() throws Exception {
+    var founder = startMember();
+    RaftNode<?> node = founder.group().node();
+    assertThat(http(founder, "/livez").getResponseCode()).isEqualTo(200);
+    assertThat(http(founder, "/readyz").getResponseCode()).isEqualTo(503);
+    try (BackupWriter writer = BackupWriter.to(directory.resolve("backup.tar"))) {
+      assertThatThrownBy(() -> node.backup(writer)).hasStackTraceContaining("never had a leader");
+    }
+    List<Problem> problems = Diagnosis.of(List.of(HostReport.of(node)), List.of()).problems();
+    assertThat(problems).extracting(Problem::kind).containsExactly(ProblemKind.NOT_FOUNDED);
+    assertThat(problems.get(0).steps()).map(Step::action).containsExactly(Step.Action.FIND_CLUSTER);
+    assertThat(problems.get(0).alternatives()).map(Step::action).containsExactly(Step.Action.INIT);
+
+    Path init = Files.createFile(data().resolve("init"));
+    await(founder::isReady);
+    assertThat(init).doesNotExist();
+    // One that comes late must not remain for the next start.
+    Files.createFile(init);
+    await(() -> !Files.exists(init));
+  }
+
+  @Test
+  void theEmptiedSoleFounderOfARestoredClusterReturnsWithItsFirstSettings() throws Exception {
+    Path backup = directory.resolve("backup.tar");
+    var original = startReady("--node.repair=true");
+    original.group().execute(40L).get();
+    try (BackupWriter writer = BackupWriter.to(backup)) {
+      original.group().node().backup(writer);
+    }
+    loseDisk(original);
+    shared.addAll(List.of("--restore-from=" + backup, "--cluster-token=restore-1"));
+    var founder = startMember();
+    assertThat(founder.group().node().found(DEADLINE).get()).isTrue();
+    founder.group().execute(60L).get();
+    List<RaftNode<?>> nodes = new ArrayList<>(List.of(founder.group().node()));
+    for (int id = 2; id <= 3; id++) {
+      String address = FreePorts.address();
+      Path own = directory.resolve("data" + id);
+      nodes.add(
+          startMember("--id=" + id, "--data-dir=" + own, "--peer.bind=" + address).group().node());
+      var learner = MembershipChange.none().addLearner(Member.of(id, address).withAutoPromote());
+      founder.group().node().changeMembership(learner).get();
+      awaitSettled(nodes);
+    }
+
+    loseDisk(founder);
+    var emptied = startMember();
+    assertThat(total(emptied)).isEqualTo(100);
+    RaftNode<?> node = emptied.group().node();
+    await(() -> node.status().membership().binds(node.self()) && node.repairs().isEmpty());
+    assertThat(node.status().membership().isVoter(1)).isTrue();
+  }
+}
