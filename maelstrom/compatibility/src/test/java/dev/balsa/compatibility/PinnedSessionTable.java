@@ -33,7 +33,11 @@ final class PinnedSessionTable {
     RaftNode<Applied<Long>> expired = addGroup(3);
     cluster.start();
     fillWithKeys("table", full, clientOf(full));
-    fillWithKeys("share", shared, clientOf(shared).onBehalfOf(Session.Owner.of("alice", 50, true)));
+    // No release has named a caller in a log below level 3.
+    if (shared.status().membership().featureLevel() >= 3) {
+      Session.Owner alice = Session.Owner.of("alice", 50, true);
+      fillWithKeys("share", shared, clientOf(shared).onBehalfOf(alice));
+    }
     fillWithExpiredKeys(expired);
   }
 

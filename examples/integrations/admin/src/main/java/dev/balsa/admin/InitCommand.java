@@ -3,7 +3,6 @@ package dev.balsa.admin;
 
 import dev.balsa.remote.proto.HostReport;
 import dev.balsa.remote.proto.InitRequest;
-import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -22,12 +21,13 @@ final class InitCommand implements Callable<Integer> {
   /** So that the host's reason arrives before the call's deadline. */
   private static final long MARGIN_MILLIS = 5_000;
 
+  private static final long PAUSE_MILLIS = 250;
+
   @ParentCommand AdminTool tool;
 
   @Override
   public Integer call() throws InterruptedException {
-    Survey survey = tool.connect(0).survey();
-    requireNew(survey);
+    Survey survey = awaitNewHosts();
     Survey.Host founder =
         survey.answered.values().stream()
             .filter(host -> isFounder(host.report()))
@@ -53,18 +53,30 @@ final class InitCommand implements Callable<Integer> {
     return 0;
   }
 
-  /** An emptied founder may not know the members that hold the cluster, but the operator does. */
-  private void requireNew(Survey survey) {
-    for (Survey.Host host : survey.answered.values()) {
-      if (host.report().getFoundingId() != 0) {
-        throw exists(host);
+  /**
+   * An emptied founder may not know the members that hold the cluster, but the operator does. So
+   * every endpoint must answer, and be new. They may still be starting.
+   */
+  private Survey awaitNewHosts() throws InterruptedException {
+    tool.requireTimeout();
+    long start = System.nanoTime();
+    while (true) {
+      Survey survey = new Survey(tool.endpoints, 0, tool.timeout, /* isTolerant= */ true);
+      for (Survey.Host host : survey.answered.values()) {
+        if (host.report().getFoundingId() != 0) {
+          throw exists(host);
+        }
       }
-    }
-    List<String> silent = survey.silentSeeds();
-    if (!silent.isEmpty()) {
-      throw new AdminException(
-          "nothing was founded, because a host that does not answer may have the cluster: %s; start it, or leave it out of --endpoints"
-              .formatted(String.join("; ", silent)));
+      String silent = String.join("; ", survey.silentSeeds());
+      if (silent.isEmpty()) {
+        return survey;
+      } else if (System.nanoTime() - start >= tool.timeout.toNanos()) {
+        throw new AdminException(
+            "nothing was founded, because a host that does not answer may have the cluster: %s; start it, or leave it out of --endpoints"
+                .formatted(silent));
+      }
+      tool.terminal.progress("init", "waiting for all endpoints to answer");
+      Thread.sleep(PAUSE_MILLIS);
     }
   }
 

@@ -89,7 +89,7 @@ class InitCommandTest {
     String absent = FreePorts.address();
     assertThat(run(7, "status -e " + one))
         .containsSubsequence("not-founded", "volumes", "balsa-admin init");
-    assertThat(run(1, "init -e " + one + "," + absent)).contains("does not answer", absent);
+    assertThat(run(1, "init -t 2s -e " + one + "," + absent)).contains("does not answer", absent);
     assertThat(run(1, "init -t 5s -e " + one)).contains("nothing was founded", "unreachable: [2]");
 
     String both = one + "," + start(2, founders, tls);

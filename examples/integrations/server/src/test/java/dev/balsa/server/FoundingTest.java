@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.server;
 
+import static dev.balsa.raft.waiting.GroupWaits.awaitServed;
 import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
 import static dev.balsa.raft.waiting.Waits.DEADLINE;
 import static dev.balsa.raft.waiting.Waits.await;
@@ -15,8 +16,14 @@ import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.diagnosis.Step;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.netty.NettyTransport;
+import dev.balsa.raft.netty.tls.Certificates;
+import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.TypedGroup;
 import dev.balsa.raft.testkit.FreePorts;
+import dev.balsa.raft.wal.Wal;
+import dev.balsa.raft.wal.WalConfig;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
@@ -83,6 +90,67 @@ class FoundingTest extends Servers {
   }
 
   @Test
+  void theFileDoesNotOutliveAStartThatFails() throws Exception {
+    Path init = Files.createFile(Files.createDirectories(data()).resolve("init"));
+    assertThatThrownBy(() -> startMember("--restore-from=absent.tar"))
+        .hasMessageContaining("does not exist");
+    assertThat(init).doesNotExist();
+  }
+
+  /** Starts member 1 on the builders, with 100 as the data that it imports. */
+  private TypedGroup<Long, Long, Total> startImporter(String address) throws IOException {
+    Total machine = new Total();
+    machine.total = 100;
+    Certificates tls =
+        Certificates.of(
+            directory.resolve("crt"), directory.resolve("key"), directory.resolve("ca"));
+    return RaftNode.builder()
+        .self(1)
+        .storage(Wal.in(WalConfig.of(data()).withSegmentBytes(1 << 20)))
+        .transport(NettyTransport.builder().bind(address).tls(tls).build())
+        .bootstrapFromState(Members.of("1=" + address))
+        .startWith(machine, TypedGroup::of);
+  }
+
+  /** Adds members 2 and 3, whose settings name only the founder. */
+  private void grow(RaftNode<?> founder) throws Exception {
+    List<RaftNode<?>> nodes = new ArrayList<>(List.of(founder));
+    for (int id = 2; id <= 3; id++) {
+      String address = FreePorts.address();
+      Path own = directory.resolve("data" + id);
+      nodes.add(
+          startMember("--id=" + id, "--data-dir=" + own, "--peer.bind=" + address).group().node());
+      var learner = MembershipChange.none().addLearner(Member.of(id, address).withAutoPromote());
+      founder.changeMembership(learner).get();
+      awaitSettled(nodes);
+    }
+  }
+
+  @Test
+  void anEmptiedFounderSetsItsSecondImportAsideAndIsRepaired() throws Exception {
+    String address = FreePorts.address();
+    shared.add("--members=1=" + address);
+    var founder = startImporter(address);
+    try (var node = founder.node()) {
+      assertThat(node.found(DEADLINE).get()).isTrue();
+      founder.execute(5L).get();
+      grow(node);
+    }
+    Files.move(data(), directory.resolve("lost"));
+
+    var emptied = startImporter(address);
+    try (var node = emptied.node()) {
+      assertThatThrownBy(() -> node.terminated().get())
+          .hasStackTraceContaining("belongs to another data directory");
+    }
+    var restarted = startImporter(address);
+    try (var node = restarted.node()) {
+      assertThat(awaitServed(() -> restarted.read(machine -> machine.total))).isEqualTo(105);
+      assertThat(node.status().membership().members()).hasSize(3);
+    }
+  }
+
+  @Test
   void theEmptiedSoleFounderOfARestoredClusterReturnsWithItsFirstSettings() throws Exception {
     Path backup = directory.resolve("backup.tar");
     var original = startReady("--node.repair=true");
@@ -95,16 +163,7 @@ class FoundingTest extends Servers {
     var founder = startMember();
     assertThat(founder.group().node().found(DEADLINE).get()).isTrue();
     founder.group().execute(60L).get();
-    List<RaftNode<?>> nodes = new ArrayList<>(List.of(founder.group().node()));
-    for (int id = 2; id <= 3; id++) {
-      String address = FreePorts.address();
-      Path own = directory.resolve("data" + id);
-      nodes.add(
-          startMember("--id=" + id, "--data-dir=" + own, "--peer.bind=" + address).group().node());
-      var learner = MembershipChange.none().addLearner(Member.of(id, address).withAutoPromote());
-      founder.group().node().changeMembership(learner).get();
-      awaitSettled(nodes);
-    }
+    grow(founder.group().node());
 
     loseDisk(founder);
     var emptied = startMember();

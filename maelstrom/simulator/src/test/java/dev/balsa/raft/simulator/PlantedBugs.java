@@ -22,6 +22,7 @@ import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.simulator.cluster.Wiring;
 import dev.balsa.raft.simulator.tool.Ledger;
+import dev.balsa.raft.spi.DirectoryState;
 import dev.balsa.raft.spi.GroupWrite;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.LogIdentity;
@@ -33,6 +34,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
@@ -115,6 +117,16 @@ final class PlantedBugs {
     @Override
     public LogIdentity identity() {
       return delegate.identity();
+    }
+
+    @Override
+    public DirectoryState directoryState() throws IOException {
+      return delegate.directoryState();
+    }
+
+    @Override
+    public void store(DirectoryState state) throws IOException {
+      delegate.store(state);
     }
 
     @Override
@@ -305,6 +317,11 @@ final class PlantedBugs {
             }
 
             @Override
+            public int featureLevel() {
+              return listener.featureLevel();
+            }
+
+            @Override
             public void onGone(long peer) {
               listener.onGone(peer);
             }
@@ -330,6 +347,16 @@ final class PlantedBugs {
               return listener.openSnapshot(group, snapshot);
             }
           });
+    }
+
+    @Override
+    public boolean carriesMemberQueries() {
+      return delegate.carriesMemberQueries();
+    }
+
+    @Override
+    public Duration maxRedialDelay() {
+      return delegate.maxRedialDelay();
     }
 
     @Override

@@ -36,9 +36,9 @@ class SwarmTest {
     run(5, SEEDS / 4);
   }
 
-  /** It has handed its cluster over to another, and with an empty disk would begin a second. */
+  /** It has handed its cluster over to another, and with an empty disk must not begin a second. */
   @Test
-  void whoHasBegunAClusterAloneIsNotGivenAnEmptyDisk() {
+  void aSoleFounderWithAnEmptyDiskDoesNotFoundAgain() {
     Faults faults =
         Faults.exactly(
             "leader-crash 12265413424 1000000 b8a8277e91c61814",
@@ -50,7 +50,7 @@ class SwarmTest {
     SeedResult result =
         Simulation.of(new LedgerService(Ledger::new)).members(1).faults(faults).run(476);
     assertThat(result.violation()).isNull();
-    assertThat(result.faults()).containsKey("demotion").doesNotContainKey("empty-disk");
+    assertThat(result.faults()).containsKeys("demotion", "empty-disk");
   }
 
   private static void run(int members, int seeds) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.backup;
 
-import static dev.balsa.raft.model.GatedFeature.SHARD_INVENTORIES;
 
 import dev.balsa.raft.digest.Sha256;
 import java.io.BufferedOutputStream;
@@ -86,7 +85,7 @@ public final class BackupWriter implements Closeable {
   /**
    * Leaves out these shards, such as a halted or lost one. The backup records that, and they are
    * {@code LOST} in a cluster that is restored from it. Call this before the catalog is added,
-   * which must be at feature level 3 and list them.
+   * which must list them.
    */
   public BackupWriter without(Set<Long> shards) {
     if (!layout.isEmpty()) {
@@ -160,10 +159,6 @@ public final class BackupWriter implements Closeable {
       throw new IllegalArgumentException(
           "cannot leave out shards %s: the backup would not hold all of them anyway; name only existing shards, in a backup of the whole service"
               .formatted(omitted));
-    } else if (!SHARD_INVENTORIES.isOn(catalog.featureLevel())) {
-      throw new IllegalArgumentException(
-          "leaving out a shard needs feature level %s, and the catalog is at level %s; raise it, or back up the shards one by one"
-              .formatted(SHARD_INVENTORIES.level(), catalog.featureLevel()));
     }
     List<Long> held = listed.stream().filter(id -> !omitted.contains(id)).toList();
     omitted.addAll(catalog.omitted());

@@ -378,6 +378,21 @@ public final class NodeOptions {
     return Optional.ofNullable(values.tracer);
   }
 
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof NodeOptions that && values.byName().equals(that.values.byName());
+  }
+
+  @Override
+  public int hashCode() {
+    return values.byName().hashCode();
+  }
+
+  @Override
+  public String toString() {
+    return "NodeOptions" + values.byName();
+  }
+
   /** Collects settings. */
   public static final class Builder {
     private final OptionValues values;

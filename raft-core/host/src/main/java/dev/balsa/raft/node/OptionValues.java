@@ -4,11 +4,15 @@ package dev.balsa.raft.node;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.spi.CallTracer;
 import dev.balsa.raft.spi.InvalidOptionException;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -212,5 +216,20 @@ final class OptionValues implements Cloneable {
     if (!holds) {
       throw new InvalidOptionException(option, rule);
     }
+  }
+
+  /** All values by their names. By reflection, so that a new option cannot be forgotten. */
+  SortedMap<String, @Nullable Object> byName() {
+    SortedMap<String, @Nullable Object> all = new TreeMap<>();
+    for (Field field : OptionValues.class.getDeclaredFields()) {
+      try {
+        if (!Modifier.isStatic(field.getModifiers())) {
+          all.put(field.getName(), field.get(this));
+        }
+      } catch (IllegalAccessException e) {
+        throw new LinkageError("a class can read its own fields", e);
+      }
+    }
+    return all;
   }
 }

@@ -303,7 +303,7 @@ public final class RaftHost implements AutoCloseable {
    * but not that one. For a shard, use {@code Shards.planRecovery}.
    *
    * <p>Fails with {@link RefusedException} if the group has a quorum, or no running replica with a
-   * state at feature level 3. A source with a corrupt entry counts up to the entry before it.
+   * state. A source with a corrupt entry counts up to the entry before it.
    *
    * @param source the host whose replica to continue from; 0 for the furthest
    */

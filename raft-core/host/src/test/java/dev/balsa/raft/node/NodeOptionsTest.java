@@ -91,4 +91,11 @@ class NodeOptionsTest {
   private static void assertRefusesElevenBytes(RaftNode<Integer> node) {
     assertThat(OutcomeTest.refusal(node.propose(new byte[11]))).isEqualTo(Refusal.Reason.TOO_LARGE);
   }
+
+  @Test
+  void optionsCompareAndPrintByTheirValues() {
+    NodeOptions options = NodeOptions.builder().electionTicks(17).build();
+    assertThat(options.toBuilder().build()).isEqualTo(options).hasSameHashCodeAs(options);
+    assertThat(options).isNotEqualTo(NodeOptions.DEFAULTS).asString().contains("electionTicks=17");
+  }
 }

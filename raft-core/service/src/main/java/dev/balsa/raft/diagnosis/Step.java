@@ -40,12 +40,12 @@ public record Step(Action action, List<Long> groups, List<Long> hosts, long numb
     FIND_CLUSTER(
         "if this cluster has run before, check that the data volumes of %s are mounted, and start its other members"),
     MOUNT_DATA("restart %s on the latest data directories; check that the volumes are mounted"),
-    EMPTY_HOSTS("stop %s, move the data directories away, and start empty with join"),
-    START_EMPTY("if only the disks are lost, start %s empty with join, and skip the rest"),
+    EMPTY_HOSTS("stop %s, move the data directories away, and start empty"),
+    START_EMPTY("if only the disks are lost, start %s empty, and skip the rest"),
     ADD_NEW_HOSTS(
-        "unless you have replaced %s, first start new hosts with join, in the same zones if any, and run 'balsa-admin add ID PEER_ADDRESS --client-address REMOTE_ADDRESS --promote' for each"),
+        "unless you have replaced %s, first start new hosts, in the same zones if any, and run 'balsa-admin add ID PEER_ADDRESS --client-address REMOTE_ADDRESS --promote' for each"),
     ADD_SHARD_HOSTS(
-        "unless you have replaced %s, first start new hosts with join, in the same zones if any, run 'balsa-admin add ID PEER_ADDRESS' for each, and look again; without them, the next steps leave fewer replicas or give up zone safety"),
+        "unless you have replaced %s, first start new hosts, in the same zones if any, run 'balsa-admin add ID PEER_ADDRESS' for each, and look again; without them, the next steps leave fewer replicas or give up zone safety"),
     REINSTATE_LOGS(
         "stop all hosts, run 'wal reinstate DIR' on %s, start the others only empty, and restart the clients"),
     SEND_LESS("send less, or make the commands and queries cheaper; a restart does not help"),
@@ -55,7 +55,7 @@ public record Step(Action action, List<Long> groups, List<Long> hosts, long numb
     CORRECT_STATE(
         "replace that value with a command, or restart %s with a state() or codec that restores it exactly; the log there shows the exception"),
     FORCE(
-        "stop all hosts, run 'wal force-membership DIR' on %s, start it, and start the others empty with join; running clients are locked out, and indexes can be reused"),
+        "stop all hosts, run 'wal force-membership DIR' on %s, start it, and start the others empty with join in place of members; running clients are locked out, and indexes can be reused"),
     RECOVER_ALONE(
         "stop the other hosts, restart %s, run 'balsa-admin recover' there, and start the others"),
     CONVERT_HOSTS(

@@ -11,7 +11,6 @@ import java.lang.ProcessBuilder.Redirect;
 import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -59,7 +58,7 @@ public final class GeneratedCluster implements AutoCloseable {
 
   /** Starts a founder, or starts it again. Does not wait. */
   public void start(int id) throws IOException {
-    List<String> command = new ArrayList<>(launcher());
+    List<String> command = new ArrayList<>(List.of("sh", file("run-service")));
     command.addAll(List.of("--config=" + file("production.properties"), "--join="));
     command.add("--members=1=%s,2=%s,3=%s".formatted(address(1, 0), address(2, 0), address(3, 0)));
     command.addAll(List.of("--id=" + id, "--data-dir=data/" + id, "--backup.dir="));
@@ -72,18 +71,6 @@ public final class GeneratedCluster implements AutoCloseable {
     builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
     builder.redirectErrorStream(true).redirectOutput(Redirect.appendTo(log(id).toFile()));
     members.put(id, builder.start());
-  }
-
-  private List<String> launcher() throws IOException {
-    if (Files.exists(Path.of(file("run-service")))) {
-      return List.of("sh", file("run-service"));
-    }
-    // Up to preview 12, the unit had this command line.
-    try (var jars = Files.newDirectoryStream(project.resolve("target"), "*.jar")) {
-      String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-      String jar = jars.iterator().next().toString();
-      return List.of(java, "-Xmx768m", "-XX:+UseG1GC", "-XX:+ExitOnOutOfMemoryError", "-jar", jar);
-    }
   }
 
   /** Stops a member in order, and waits until it has ended. */

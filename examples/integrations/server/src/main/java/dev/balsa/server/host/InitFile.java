@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * Takes the file {@code init} in the data directory as one order to found the cluster. It looks for
  * as long as the host runs, so that a late file does not remain for a later start.
  *
- * <p><b>Threads.</b> One of its own.
+ * <p><b>Threads.</b> The one that starts the host, then one of its own.
  */
 @NullMarked
 final class InitFile {
@@ -31,16 +31,17 @@ final class InitFile {
 
   private final Path directory;
   private final Path file;
-  private final RaftHost host;
+  private boolean isOrdered;
   private boolean hasWarned;
 
-  private InitFile(Path directory, RaftHost host) {
+  /** Takes a file that is there already, so that it does not outlive a start that fails. */
+  InitFile(Path directory) {
     this.directory = directory;
     this.file = directory.resolve("init");
-    this.host = host;
+    takeFile();
   }
 
-  static void watch(Path directory, RaftHost host) {
+  void watch(RaftHost host) {
     ScheduledExecutorService timer =
         Executors.newSingleThreadScheduledExecutor(
             task -> {
@@ -49,16 +50,18 @@ final class InitFile {
               return thread;
             });
     var unusedChecks =
-        timer.scheduleWithFixedDelay(
-            new InitFile(directory, host)::check, 0, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+        timer.scheduleWithFixedDelay(() -> check(host), 0, CHECK_MILLIS, TimeUnit.MILLISECONDS);
     var unused = host.terminated().whenComplete((done, failure) -> timer.shutdown());
   }
 
-  private void check() {
-    host.find(Shards.CATALOG_GROUP).or(() -> host.find(1)).ifPresent(this::maybeOrder);
+  private void check(RaftHost host) {
+    takeFile();
+    if (isOrdered) {
+      host.find(Shards.CATALOG_GROUP).or(() -> host.find(1)).ifPresent(this::order);
+    }
   }
 
-  private void maybeOrder(RaftNode<?> main) {
+  private void takeFile() {
     if (!Files.exists(file)) {
       return;
     }
@@ -66,13 +69,17 @@ final class InitFile {
       // Durable first: a file that remained would order a founding at every start.
       Files.delete(file);
       DataFiles.syncDirectory(directory);
+      isOrdered = true;
     } catch (IOException e) {
       if (!hasWarned) {
         LOG.warn("{} is ignored, because it cannot be deleted; let this process do so", file, e);
       }
       hasWarned = true;
-      return;
     }
+  }
+
+  private void order(RaftNode<?> main) {
+    isOrdered = false;
     LOG.info("{} orders this member to found the cluster", file);
     var unused = main.found(ORDER_TIME).whenComplete(this::report);
   }

@@ -74,7 +74,7 @@ public final class ShardConversion {
         !others.isEmpty(),
         PROPERTY,
         layout.root()
-            + " holds no group to convert; correct balsa.data-dir, or remove this setting for a new service");
+            + " holds no group to convert; correct balsa.data-dir, or remove this setting for a new service, and for an emptied member of a converted one");
     return others;
   }
 

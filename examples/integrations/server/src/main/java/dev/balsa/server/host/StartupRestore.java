@@ -47,7 +47,7 @@ record StartupRestore(
           && Files.exists(note)
           && Arrays.equals(Files.readAllBytes(note), noteOf(log))
           && !log.peek().isUnused()) {
-        LOG.info("{} is restored already, so nothing is changed; remove {}", source, PROPERTY);
+        LOG.info("{} is restored already, so nothing is changed", source);
         return;
       }
       restore(host);
@@ -78,7 +78,8 @@ record StartupRestore(
     require(
         Files.exists(file),
         PROPERTY,
-        file.toAbsolutePath() + " does not exist; copy the backup there, or remove this property");
+        file.toAbsolutePath()
+            + " does not exist; copy the backup there. If the restored cluster runs, remove this property and balsa.members, and set balsa.join");
     LOG.info("reading {}", source);
     try (Backup backup = open(file)) {
       restore(host, backup);
@@ -115,7 +116,7 @@ record StartupRestore(
     if (result == RestoreResult.RESTORED) {
       LOG.info("restored {}, taken at {}", source, info.parts().get(0).takenAt());
     } else {
-      LOG.info("{} was not restored again ({}); remove {}", source, result, PROPERTY);
+      LOG.info("{} was not restored again ({})", source, result);
     }
   }
 }

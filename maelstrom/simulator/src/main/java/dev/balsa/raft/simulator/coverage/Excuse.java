@@ -68,8 +68,7 @@ public enum Excuse {
   LEVEL_ROLLBACK_TOO_LATE(
       OPERATOR, "the simulator cancelled a rollback because a new group had the newer level"),
   KEPT_JAR(BOOKKEEPING, "a kept jar was not scanned for clocks and random numbers"),
-  SECOND_FOUNDING(
-      DATA_LOST, "the operator ordered emptied founders to found again, and they took writes"),
+  SECOND_FOUNDING(DATA_LOST, "the operator had a group founded a second time, and it took writes"),
   ENDS_AFTER_COPY(
       BOOKKEEPING, "an undetectable older copy voted, and the operator made no further mistake"),
   COPY_LOSES_WRITES(

@@ -35,6 +35,11 @@ public final class FoundingOperator {
     isCareless = true;
   }
 
+  /** Whether the cluster has yet to be founded. */
+  public boolean isDue() {
+    return isDue;
+  }
+
   public boolean isCareless() {
     return isCareless;
   }

@@ -41,6 +41,9 @@ public final class Fleet extends Cluster<Site> {
   /** Begins one of the faults that go on while a mistake lasts. */
   Fault turbulence = (cluster, chance) -> null;
 
+  /** The last of the groups that the cluster began with. */
+  long foundingGroups;
+
   private final Members founders;
 
   /**
@@ -86,6 +89,7 @@ public final class Fleet extends Cluster<Site> {
   public void begin(Fault newTurbulence) {
     turbulence = newTurbulence;
     lastGroup = chance().fork("groups").between(Observed.GROUP, Observed.GROUP + 1);
+    foundingGroups = lastGroup;
     trace()
         .note(
             "settings",

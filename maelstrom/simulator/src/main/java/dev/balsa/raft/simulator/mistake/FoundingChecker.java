@@ -141,7 +141,8 @@ final class FoundingChecker {
   private void onFounding(Replica leader, Membership first) {
     if (!real(leader.group).isNone()) {
       fleet.marks().on(Situation.FOUNDED_TWICE);
-      if (!fleet.orders().isCareless()) {
+      // A later group is founded twice by a call of group(), which needs no order.
+      if (!fleet.orders().isCareless() && leader.group <= fleet.foundingGroups) {
         violated(leader + " founds the group again without an order");
       }
     }

@@ -40,6 +40,7 @@ final class ShardMistake {
   }
 
   void make(SeededRandom chance) {
+    fleet.groups().allowSecondFoundings();
     Members real = Fleet.membersOf(founders);
     founders.forEach(machine -> place(machine, new Site.Placement(real, false), false));
     fleet.recovery.requireServed("in a new shard");

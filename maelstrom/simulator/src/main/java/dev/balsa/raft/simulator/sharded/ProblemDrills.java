@@ -190,18 +190,22 @@ public final class ProblemDrills {
     advice.expect(ProblemKind.EMPTIED_HOSTS);
   }
 
-  /** All founders start without their volumes, and found the catalog again. */
+  /**
+   * All founders start without their volumes, and the operator orders them to found the catalog.
+   */
   public void foundTwice() {
     drills.paused.addAll(world.operator.live);
     world.marks().on(Excuse.TWO_CATALOGS);
     drills.rewriteHistory();
     List<Server<?>> running = List.copyOf(world.members());
     running.forEach(Server::retire);
+    world.orders().expectNewCluster();
     for (Server<?> founder : world.allMachines().subList(0, Deployment.REPLICAS)) {
       Runnable remount = founder.unmount();
       advice.remounts.put(founder.id(), running.contains(founder) ? remount : founder::retire);
       founder.switchOn();
     }
+    var unused = world.await(world.timeouts(100), () -> !world.orders().isDue());
     world.passMillis(3_000);
     running.forEach(Server::switchOn);
     advice.expect(ProblemKind.TWO_FOUNDINGS);

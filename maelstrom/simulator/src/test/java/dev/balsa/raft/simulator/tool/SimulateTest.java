@@ -64,16 +64,35 @@ class SimulateTest {
   @Test
   void aCampaignGoesOnWhereItEnded(@TempDir Path directory) throws Exception {
     String file = directory.resolve("state").toString();
-    assertThat(simulate("--seeds", "2", "--duration", "1", "--profile", "N01")).isZero();
+    assertThat(simulate("--seeds", "2", "--duration", "1", "--profile", "leader-isolated"))
+        .isZero();
     String whole = withoutTimes(lastLine());
-    assertThat(simulate("--seeds", "1", "--duration", "1", "--profile", "N01", "--resume", file))
+    assertThat(
+            simulate(
+                "--seeds",
+                "1",
+                "--duration",
+                "1",
+                "--profile",
+                "leader-isolated",
+                "--resume",
+                file))
         .isZero();
     assertThat(lastLine()).startsWith("seeds 1, violations 0");
-    assertThat(simulate("--seeds", "2", "--duration", "1", "--profile", "N01", "--resume", file))
+    assertThat(
+            simulate(
+                "--seeds",
+                "2",
+                "--duration",
+                "1",
+                "--profile",
+                "leader-isolated",
+                "--resume",
+                file))
         .isZero();
     assertThat(withoutTimes(lastLine())).isEqualTo(whole).startsWith("seeds 2, violations 0");
     assertThat(simulate("--seeds", "3", "--profile", "calm", "--resume", file)).isEqualTo(1);
-    assertThat(err.toString()).contains("is of the profile N01 1, not of calm");
+    assertThat(err.toString()).contains("is of the profile leader-isolated 1, not of calm");
     Files.delete(directory.resolve("state"));
   }
 
@@ -253,30 +272,8 @@ class SimulateTest {
   @Test
   void allProfilesAreListed() {
     assertThat(simulate("--profiles")).isZero();
-    assertThat(out.toString()).contains("swarm ").contains("N10 ").contains("D04 ");
     assertThat(out.toString())
         .hasLineCount(Profile.all().size())
-        .containsPattern("(?m)^ring-partition +N10 5 members: ");
-  }
-
-  @Test
-  void anAliasGivesTheSameTraceAsTheName() {
-    assertThat(simulate("--seed", "1", "--duration", "10", "--profile", "N03")).isZero();
-    String hash = lastLine();
-    assertThat(simulate("--seed", "1", "--duration", "10", "--profile", "deaf-leader")).isZero();
-    assertThat(lastLine()).isEqualTo(hash);
-    assertThat(simulate("--seed", "1", "--duration", "10", "--profile", "deaf-follower")).isZero();
-    assertThat(lastLine()).isNotEqualTo(hash);
-  }
-
-  @Test
-  void aCampaignStartedUnderAnAliasResumesUnderTheName(@TempDir Path directory) {
-    String file = directory.resolve("state").toString();
-    assertThat(simulate("--seeds=1", "--duration=1", "--profile=N03", "--resume", file)).isZero();
-    assertThat(
-            simulate(
-                "--seeds=2", "--duration=1", "--profile=deaf-leader", "--hashes", "--resume", file))
-        .isZero();
-    assertThat(out.toString()).startsWith("2 ").contains("seeds 2, violations 0");
+        .containsPattern("(?m)^ring-partition +5 members: ");
   }
 }

@@ -118,7 +118,7 @@ class TimedSearchTest {
 
     assertThat(out.toString())
         .contains(
-            "withheld 8 times in 4 seeds: " + Withheld.UNBOUND_DIRECTORY.reason(),
+            "withheld 8 times in 4 seeds: " + Withheld.REPLACED_DISK.reason(),
             "withheld 4 times in 4 seeds: " + Withheld.NO_TARGET.reason(),
             "), withheld 12");
   }

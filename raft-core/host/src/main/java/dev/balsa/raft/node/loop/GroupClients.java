@@ -45,6 +45,7 @@ import dev.balsa.raft.node.request.Transfer;
 import dev.balsa.raft.node.request.Transfers;
 import dev.balsa.raft.node.request.WaitingCommands;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -194,6 +195,9 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
     Refusal obstacle = group.refusalOf(read.isLocal ? Use.LOCAL_READ : Use.READ);
     if (obstacle != null) {
       endings.end(() -> read.refuse(obstacle));
+    } else if (read.isForBackup && group.condition().has(Limit.NOT_FOUNDED)) {
+      Refusal waiting = Objects.requireNonNull(group.health().refusal(Limit.NOT_FOUNDED, 0));
+      endings.end(() -> read.refuse(waiting));
     } else if (read.isLocal || (read.leaseIndex > 0 && group.condition().permits(Use.LOCAL_READ))) {
       var unused = core.prepareRead(); // a local read waits for no other member
       endings.end(() -> parts.applier().reads().readLocally(read));

@@ -161,7 +161,7 @@ public final class LogProof {
   /**
    * Null for a log that holds no user data: nothing, or only the entry that founded the group. Also
    * null for a backup or an import that no leader has taken up here, if a peer has bound this id to
-   * another directory: no client has seen it, and its source remains.
+   * another directory: no client has seen it, and its files are kept aside.
    */
   private @Nullable Claim claimOf(
       long id, Membership membership, long snapshotIndex, long commit, EntryId last) {
