@@ -145,7 +145,8 @@ class FoundingTest extends Servers {
     }
     var restarted = startImporter(address);
     try (var node = restarted.node()) {
-      assertThat(awaitServed(() -> restarted.read(machine -> machine.total))).isEqualTo(105);
+      long total = awaitServed(() -> restarted.read(machine -> machine.total));
+      assertThat(total).isEqualTo(105);
       assertThat(node.status().membership().members()).hasSize(3);
     }
   }

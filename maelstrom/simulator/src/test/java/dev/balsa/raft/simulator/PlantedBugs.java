@@ -32,11 +32,11 @@ import dev.balsa.raft.wal.fs.FileSystem;
 import dev.balsa.raft.wal.fs.StorageFile;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 
 /** Members that break a promise, each in a way that somebody's system once did. */
 final class PlantedBugs {
@@ -303,50 +303,23 @@ final class PlantedBugs {
     @Override
     public void start(LogIdentity self, Listener listener) throws IOException {
       bug.host = listener;
+      InvocationHandler onlyMessagesDiffer =
+          (proxy, method, arguments) -> {
+            if (method.getName().equals("onMessage")) {
+              bug.onArrival((Long) arguments[0], (Message) arguments[1]);
+              return null;
+            }
+            try {
+              return method.invoke(listener, arguments);
+            } catch (InvocationTargetException e) {
+              throw e.getCause();
+            }
+          };
+      Class<?>[] types = {Listener.class};
       delegate.start(
           self,
-          new Listener() {
-            @Override
-            public void onMessage(long group, Message message) {
-              bug.onArrival(group, message);
-            }
-
-            @Override
-            public void onUnreachable(long peer) {
-              listener.onUnreachable(peer);
-            }
-
-            @Override
-            public int featureLevel() {
-              return listener.featureLevel();
-            }
-
-            @Override
-            public void onGone(long peer) {
-              listener.onGone(peer);
-            }
-
-            @Override
-            public RefusedHandshake onHandshake(Handshake handshake) {
-              return listener.onHandshake(handshake);
-            }
-
-            @Override
-            public void onRefused(long peer, RefusedHandshake refused) {
-              listener.onRefused(peer, refused);
-            }
-
-            @Override
-            public Map<Long, String> addresses() {
-              return listener.addresses();
-            }
-
-            @Override
-            public SnapshotStore.Source openSnapshot(long group, EntryId snapshot)
-                throws IOException {
-              return listener.openSnapshot(group, snapshot);
-            }
-          });
+          (Listener)
+              Proxy.newProxyInstance(Listener.class.getClassLoader(), types, onlyMessagesDiffer));
     }
 
     @Override

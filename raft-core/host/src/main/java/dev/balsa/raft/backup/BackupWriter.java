@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.backup;
 
-
 import dev.balsa.raft.digest.Sha256;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;

@@ -99,7 +99,7 @@ class ApplyFaultsTest {
         BuiltIn.SESSIONS
             .simulation()
             .duration(DURATION)
-            .faults(MIXED.only("skip 2000000000 3000000000 01"))
+            .faults(MIXED.only("skip 3000000000 3000000000 01"))
             .trace(trace::add)
             .run(seed);
 

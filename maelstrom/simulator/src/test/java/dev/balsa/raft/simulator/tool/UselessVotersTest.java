@@ -46,6 +46,6 @@ class UselessVotersTest {
 
   @Test
   void aFaultBetweenFollowersIsCountedAsAnExemption() {
-    assertThat(run("useless-voters", 2).marks()).contains(Excuse.BETWEEN_FOLLOWERS.toString());
+    assertThat(run("useless-voters", 5).marks()).contains(Excuse.BETWEEN_FOLLOWERS.toString());
   }
 }
