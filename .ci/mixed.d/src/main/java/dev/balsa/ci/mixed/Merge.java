@@ -74,6 +74,7 @@ public final class Merge {
     try (URLClassLoader old = new URLClassLoader(jars.toArray(URL[]::new), jdk)) {
       Merge merge = new Merge(old, listed, Path.of(arguments[1]));
       merge.findChanged(names);
+      merge.completeListedEnums();
       merge.hookIntoSimulator();
       if (!merge.mergeChanged()) {
         System.err.println("Teach the tool this change, or list the class in " + arguments[0]);
@@ -99,6 +100,15 @@ public final class Merge {
         .filter(name -> differs(name) || !isEnum(name))
         .forEach(changed::add);
     unmixed.forEach(name -> System.out.println("not mixed, as listed: " + name.replace('/', '.')));
+  }
+
+  private void completeListedEnums() throws IOException {
+    for (String name : listed) {
+      ClassNode now = requireNonNull(Bytecode.read(NEW, name, SKIP_DEBUG));
+      if (LostConstants.restore(requireNonNull(Bytecode.read(old, name, SKIP_DEBUG)), now)) {
+        write(now);
+      }
+    }
   }
 
   private boolean differs(String name) {

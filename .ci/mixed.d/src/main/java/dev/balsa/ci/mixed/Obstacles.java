@@ -58,7 +58,7 @@ final class Obstacles {
     return ((access ^ other) & flags) != 0;
   }
 
-  private static List<String> enumConstants(ClassNode type) {
+  static List<String> enumConstants(ClassNode type) {
     return type.fields.stream()
         .filter(field -> (field.access & ACC_ENUM) != 0)
         .map(field -> field.name)
