@@ -211,7 +211,7 @@ class EarlierReleaseTest {
       cluster.start(() -> Stamps.chain(oldest.remove(), 2));
       cluster.until(cluster.node(3).terminated()::isDone);
       assertThatThrownBy(cluster.node(3).terminated()::join)
-          .hasStackTraceContaining("start it with the copy of the earlier release");
+          .hasStackTraceContaining("start the build that the group ran at version");
       cluster.forget(3);
       cluster.until(cluster.group(1).proposeOnce("new", "new")::isDone);
       assertThat(((Stamps) cluster.machines.get(1L)).rows()).containsExactly("old:1", "new:1");
@@ -231,7 +231,7 @@ class EarlierReleaseTest {
       assertThat(((Stamps) cluster.machines.get(1L)).rows()).containsExactly("fired by 1:0");
       cluster.join(Stamps.seeded(2, 2));
       assertThatThrownBy(() -> cluster.node(4).terminated().getNow(null))
-          .hasStackTraceContaining("start it with the copy of the earlier release");
+          .hasStackTraceContaining("start the build that the group ran at version");
       cluster.forget(4);
     }
   }
@@ -333,7 +333,7 @@ class EarlierReleaseTest {
             .containsOnly(List.of("fired by 2:1", "new:2"));
       } else {
         assertThatThrownBy(() -> cluster.node(3).terminated().getNow(null))
-            .hasStackTraceContaining("start it with the copy of the earlier release");
+            .hasStackTraceContaining("start the build that the group ran at version");
         cluster.forget(3);
       }
     }
@@ -360,7 +360,7 @@ class EarlierReleaseTest {
       cluster.stopAll();
 
       assertThatThrownBy(() -> rewind(cluster, Stamps.chain(2, 2), before))
-          .hasStackTraceContaining("start it with the copy of the earlier release");
+          .hasStackTraceContaining("start the build that the group ran at version");
       assertThat(rowsIn(rewind(cluster, Stamps.chain(1, 2), before)))
           .isEqualTo(rows)
           .contains("fired by 1:1", "new:2");

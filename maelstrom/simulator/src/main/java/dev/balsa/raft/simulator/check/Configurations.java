@@ -106,11 +106,13 @@ public final class Configurations {
   private boolean isFounding(Membership previous, Membership next) {
     return next.id().index() == firstIndex
         && !next.founding().isNone()
-        && next.equals(
-            previous
-                .withFounding(next.founding())
-                .withFeatureLevel(next.featureLevel())
-                .at(next.id()));
+        // Preview 14 marks the level as pending instead.
+        && next.withLevelPending(false)
+            .equals(
+                previous
+                    .withFounding(next.founding())
+                    .withFeatureLevel(next.featureLevel())
+                    .at(next.id()));
   }
 
   public void onTurn(Observed member, NodeView view) {
