@@ -25,15 +25,17 @@ import org.jspecify.annotations.NullMarked;
  * rises too early. Without {@link #startAt}, all hosts support the newest level and nothing
  * happens.
  *
- * <p>From the previous level, the hosts restart one at a time without the limit, and half of the
- * seeds first upgrade and roll back all hosts. From a lower one they restart together, and must
- * lift their groups to the previous level. The raise is requested at a random time from the last
- * upgrade's start on, so some requests come too early. A quarter of the seeds never request it.
+ * <p>From level 8, the hosts restart one at a time without the limit, and half of the seeds first
+ * upgrade and roll back all hosts. From a lower one they restart together, and must lift their
+ * groups to level 8. The raise is requested at a random time from the last upgrade's start on, so
+ * some requests come too early. A quarter of the seeds never request it.
  */
 @NullMarked
 public final class LevelUpgrade {
   private static final int NEWEST = RaftHost.supportedFeatureLevel();
-  private static final int PREVIOUS = NEWEST - 1;
+
+  /** The level to which a leader lifts an older group without a request. */
+  private static final int LIFTED = 8;
 
   /**
    * In election timeouts. A request that waits for a member takes one, and delays other changes.
@@ -96,7 +98,7 @@ public final class LevelUpgrade {
     count("feature-level-" + older, 0);
     roundNanos = durationNanos / 8;
     Runnable first =
-        older < PREVIOUS || random.oneIn(2)
+        older < LIFTED || random.oneIn(2)
             ? this::upgrade
             : () -> deploy(NEWEST, () -> deploy(older, this::upgrade));
     cluster.scheduleIfOpen(random.between(roundNanos, 3 * roundNanos), first);
@@ -112,7 +114,7 @@ public final class LevelUpgrade {
   private void deploy(int level, Runnable next) {
     List<Machine> hosts = new ArrayList<>(cluster.allMachines());
     deployed = level;
-    deployNext(hosts, older < PREVIOUS ? 0 : roundNanos / hosts.size(), next);
+    deployNext(hosts, older < LIFTED ? 0 : roundNanos / hosts.size(), next);
   }
 
   private void deployNext(List<Machine> left, long maxPauseNanos, Runnable next) {
@@ -156,7 +158,7 @@ public final class LevelUpgrade {
     for (Machine host : cluster.members()) {
       for (RaftNode<?> node : host.nodes()) {
         int level = node.status().membership().featureLevel();
-        if (level < (mayRaise ? NEWEST : Math.min(deployed, PREVIOUS))) {
+        if (level < (mayRaise ? NEWEST : Math.min(deployed, LIFTED))) {
           problems.add(
               "group %s stays at feature level %s on host %s"
                   .formatted(node.group(), level, host.id()));
@@ -168,11 +170,11 @@ public final class LevelUpgrade {
 
   /** A replica has a new configuration. The leader that appends it is the first. */
   void onConfigured(Machine host, long group, Membership membership) {
-    if (older < PREVIOUS && membership.featureLevel() == PREVIOUS && !hasLifted) {
+    if (older < LIFTED && membership.featureLevel() == LIFTED && !hasLifted) {
       hasLifted = true;
       count("level-lift", host.id());
     }
-    if (membership.featureLevel() <= Math.max(older, PREVIOUS)) {
+    if (membership.featureLevel() <= Math.max(older, LIFTED)) {
       return;
     }
     // Upgraded hosts that use no level yet rightly found a group at the newest.
@@ -180,7 +182,7 @@ public final class LevelUpgrade {
       cluster.violated(
           Property.OUTCOMES,
           "group %s rose to feature level %s without a raise, which prevents a rollback to level %s"
-              .formatted(group, membership.featureLevel(), PREVIOUS));
+              .formatted(group, membership.featureLevel(), LIFTED));
     }
     hasAnyGroupRisen = true;
     maybeCancelRollback(host);
