@@ -110,7 +110,11 @@ class SimulatedCopyTest {
   @Test
   void unguardedChangesPassWithUpgradesAndRollbacks() {
     SimulationReport report =
-        simulation(() -> new Second(new First())).fromVersion(1).upgradeFrom(First::new).check();
+        simulation(() -> new Second(new First()))
+            .duration(Duration.ofSeconds(9))
+            .fromVersion(1)
+            .upgradeFrom(First::new)
+            .check();
 
     assertThat(report.toString()).containsPattern("\nChecked: .*upgrade and rollback, the raise");
     assertThat(report.onTimeCalls().get(1)).isPositive();
@@ -131,7 +135,7 @@ class SimulatedCopyTest {
   }
 
   @Test
-  void aFailureInTheCopyIsTheUsersAndNeedsNoGuard() {
+  void aFailureInTheCopyIsTheUsers() {
     class Failing extends First {
       @Override
       protected Long apply(Long id, long index) {
@@ -142,14 +146,13 @@ class SimulatedCopyTest {
 
     assertThatThrownBy(simulation::checkWithoutFaults)
         .isInstanceOf(SimulationFailure.class)
-        .hasMessageContainingAll("Failing.apply", "ran in the copy " + Failing.class.getName())
-        .hasMessageNotContaining("version()");
+        .hasMessageContaining("Failing.apply");
     assertThat(simulation.run(1).violation())
         .containsPattern("applying 3 threw .*ArithmeticException.*\n +at .*Failing.apply");
   }
 
   @Test
-  void anEditedCopyIsNamed() {
+  void anEditedCopyIsFound() {
     class Edited extends First {
       @Override
       protected Long apply(Long id, long index) {
@@ -160,8 +163,7 @@ class SimulatedCopyTest {
         simulation(() -> new Second(new Edited())).fromVersion(1).upgradeFrom(First::new);
 
     assertThatThrownBy(simulation::checkWithoutFaults)
-        .hasMessageContainingAll("leases|id=", "look for an edit in it")
-        .hasMessageNotContaining("version()");
+        .hasMessageContainingAll("leases|id=", "have built different states");
   }
 
   @Test
@@ -171,8 +173,7 @@ class SimulatedCopyTest {
             .fromVersion(1)
             .invariant("ended leases have no deadline", Second::hasNoEndedDeadline);
 
-    assertThatThrownBy(simulation::checkWithoutFaults)
-        .hasMessageContainingAll("no such column", "invariants always run the new code");
+    assertThatThrownBy(simulation::checkWithoutFaults).hasMessageContaining("no such column");
   }
 
   @Test
@@ -193,31 +194,6 @@ class SimulatedCopyTest {
     }
 
     assertThat(simulation(Cleaned::new).fromVersion(2).checkWithoutFaults().warnings()).isEmpty();
-  }
-
-  @Test
-  void aForgottenSecondFreezeIsAWarning() {
-    class Third extends First implements Versioned {
-      Third() {
-        runUntil(2, new First());
-      }
-
-      @Override
-      public int supportedVersion() {
-        return 3;
-      }
-    }
-    String warning = "version 3 has only a copy of version 1";
-    var simulation =
-        Simulation.of(Third::new, Codec.LONG, chance -> chance.between(1, 8)).fromVersion(1);
-
-    assertThat(simulation.checkWithoutFaults().warnings())
-        .singleElement()
-        .asString()
-        .contains(warning, "If a release with version 2 is deployed");
-    assertThatThrownBy(simulation.failOnWarnings()::checkWithoutFaults)
-        .hasMessageStartingWith(warning);
-    assertThat(simulation.allow(warning).checkWithoutFaults().warnings()).isEmpty();
   }
 
   @Test

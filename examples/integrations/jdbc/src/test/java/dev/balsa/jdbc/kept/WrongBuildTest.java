@@ -138,7 +138,7 @@ class WrongBuildTest extends Shops {
   }
 
   @Test
-  void aLateFounderGetsTheLogOfAGroupThatCannotMakeCheckpoints() throws IOException {
+  void aLateFounderCatchesUpWithAGroupThatAMajorityHasFounded() throws IOException {
     // Strict mode and replicated time wait for all founders.
     cluster.options = options -> options.strict(false);
     cluster.isFoundedByMajority = true;
@@ -148,7 +148,7 @@ class WrongBuildTest extends Shops {
     cluster.start(2, machine(untimed));
     cluster.tick(100);
     cluster.write(1, "a");
-    assertThat(cluster.leader().status().membership().featureLevel()).isZero();
+    assertThat(cluster.leader().status().membership().featureLevel()).isEqualTo(8);
     cluster.start(3, machine(untimed));
     assertThat(cluster.rows(3)).containsExactly("a:1");
   }
