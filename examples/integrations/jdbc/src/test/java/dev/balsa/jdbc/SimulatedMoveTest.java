@@ -126,12 +126,7 @@ class SimulatedMoveTest {
   @Test
   void membersImportAtDifferentIndexes() {
     List<String> trace = new ArrayList<>();
-    var result =
-        moveTo(InSqlite::new)
-            .duration(Duration.ofSeconds(8))
-            .faults(Faults.none())
-            .trace(trace::add)
-            .run(1);
+    var result = moveTo(InSqlite::new).faults(Faults.none()).trace(trace::add).run(5);
 
     assertThat(result.violation()).isNull();
     assertThat(

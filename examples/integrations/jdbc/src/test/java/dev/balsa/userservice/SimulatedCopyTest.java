@@ -111,7 +111,7 @@ class SimulatedCopyTest {
   void unguardedChangesPassWithUpgradesAndRollbacks() {
     SimulationReport report =
         simulation(() -> new Second(new First()))
-            .duration(Duration.ofSeconds(9))
+            .firstSeed(5)
             .fromVersion(1)
             .upgradeFrom(First::new)
             .check();

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.testkit.FreePorts;
@@ -68,7 +69,9 @@ class TlsTest extends Applications {
   @Override
   ConfigurableApplicationContext start(Class<?> source, String... properties) throws IOException {
     ConfigurableApplicationContext started = super.start(source, properties);
-    var unused = started.getBean(RaftNode.class).found(DEADLINE);
+    RaftHost host = started.getBean(RaftHost.class);
+    var unused =
+        host.find(Shards.CATALOG_GROUP).or(() -> host.find(1)).orElseThrow().found(DEADLINE);
     return started;
   }
 
