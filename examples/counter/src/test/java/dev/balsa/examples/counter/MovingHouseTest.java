@@ -2,6 +2,7 @@
 package dev.balsa.examples.counter;
 
 import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
+import static dev.balsa.raft.waiting.Waits.DEADLINE;
 import static dev.balsa.raft.waiting.Waits.await;
 import static dev.balsa.raft.waiting.Waits.awaitNonNull;
 import static dev.balsa.raft.waiting.Waits.awaitSuccess;
@@ -176,6 +177,7 @@ class MovingHouseTest {
       }
       nodes.put(id, builder(id).bootstrap(members, "counter").start());
     }
+    assertThat(nodes.get(1L).found(DEADLINE).get()).isTrue();
     awaitSettled(nodes.values());
     assertThat(add(5)).isEqualTo(5);
     change(MembershipChange.none().updateContext(3, addresses.get(3L)));

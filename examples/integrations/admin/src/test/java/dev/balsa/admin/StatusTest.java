@@ -13,7 +13,6 @@ import dev.balsa.remote.Authorizer;
 import dev.balsa.remote.Authorizer.Action;
 import dev.balsa.remote.TestCluster;
 import dev.balsa.remote.proto.AdminGrpc;
-import dev.balsa.remote.proto.GroupReport;
 import dev.balsa.remote.proto.HostReport;
 import dev.balsa.remote.proto.Target;
 import io.grpc.Server;
@@ -174,17 +173,6 @@ class StatusTest {
     assertThat(Invocation.of("status -e " + one + "," + two).exits(7).out())
         .contains("superseded-replica", one, two, "copied directory")
         .doesNotContain("balsa-admin");
-  }
-
-  private Invocation statusOfOlderHost(GroupReport.Builder group) throws IOException {
-    HostReport report =
-        HostReport.newBuilder()
-            .setId(1)
-            .setMainGroup(1)
-            .addAllHosts(group.getMembersList())
-            .addGroups(group)
-            .build();
-    return Invocation.of("status --json -e " + serve(report));
   }
 
   /** Returns the address of a host that answers with this report. */

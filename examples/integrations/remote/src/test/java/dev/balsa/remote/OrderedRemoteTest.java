@@ -14,14 +14,7 @@ import dev.balsa.raft.service.OrderedSession;
 import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.testkit.CuttableProxy;
-import dev.balsa.remote.common.Failures;
 import dev.balsa.remote.common.Wire;
-import dev.balsa.remote.proto.DataGrpc;
-import dev.balsa.remote.proto.Request;
-import dev.balsa.remote.proto.RequestBatch;
-import dev.balsa.remote.proto.Response;
-import dev.balsa.remote.proto.ResponseBatch;
-import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -240,32 +233,5 @@ class OrderedRemoteTest extends RemoteFixture {
     calls.forEach(call -> assertUnknown(call, "has ended"));
     assertThat(failureOf(session.propose(1L)).mayHaveEffect()).isFalse();
     return true;
-  }
-
-  /** Answers as release 9230b7e9 does to an operation that it does not know. */
-  private static final class OlderServer extends DataGrpc.DataImplBase {
-    @Override
-    public StreamObserver<RequestBatch> pipeline(StreamObserver<ResponseBatch> out) {
-      out.onNext(ResponseBatch.newBuilder().setMaxMessageBytes(1 << 20).build());
-      String why = "set one of command, query, open_session and close_session";
-      return new StreamObserver<>() {
-        @Override
-        public void onNext(RequestBatch batch) {
-          for (Request request : batch.getRequestsList()) {
-            Response.Builder refusal =
-                Response.newBuilder()
-                    .setId(request.getId())
-                    .setFailure(Failures.refused("INVALID", why));
-            out.onNext(ResponseBatch.newBuilder().addResponses(refusal).build());
-          }
-        }
-
-        @Override
-        public void onError(Throwable error) {}
-
-        @Override
-        public void onCompleted() {}
-      };
-    }
   }
 }

@@ -52,14 +52,6 @@ class FoundingLineTest {
     return contexts;
   }
 
-  private static String releasedClientAddress(String context) {
-    return RELEASED_CLIENT_ADDRESS.matcher(context).results().findFirst().orElseThrow().group(1);
-  }
-
-  private static String releasedAddressAndNote(String context) {
-    return RELEASED_CLIENT_ADDRESS.matcher(context).replaceAll("");
-  }
-
   @Test
   void aFoundingHasBothNumbersOrNeither() {
     for (long[] wrong : new long[][] {{0, 1}, {1, 0}, {1, -1}}) {

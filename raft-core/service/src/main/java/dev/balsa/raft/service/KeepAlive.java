@@ -35,7 +35,6 @@ final class KeepAlive {
   private static final Logger LOG = LoggerFactory.getLogger(KeepAlive.class);
   private static final int RENEWALS_PER_TIME_TO_LIVE = 3;
   private static final int RETRIES_PER_INTERVAL = 10;
-  private static final Duration OVERLOAD_PAUSE = Duration.ofMillis(20);
 
   /** A pause fails when its member stops, and another member may run. Several mean none does. */
   private static final int MAX_FAILED_PAUSES = 3;

@@ -483,10 +483,11 @@ public final class TypedClient<C, R> {
     }
     Session.Owner caller = owner;
     // A session's row names the owner that pays for it, so only a bound one must say who calls.
-    boolean namesCaller =
-        caller != null && (caller.isBound() || operation instanceof Operation.Open);
-    byte[] entry =
-        Operation.CODEC.encode(namesCaller ? Operation.owned(caller, operation) : operation);
+    Operation sent =
+        caller != null && (caller.isBound() || operation instanceof Operation.Open)
+            ? Operation.owned(caller, operation)
+            : operation;
+    byte[] entry = Operation.CODEC.encode(sent);
     return node -> origin.propose(node, CheckedEntry.repeatable(entry));
   }
 

@@ -28,7 +28,6 @@ class DerivedStateCheckTest {
     Map<String, Long> values = new LinkedHashMap<>();
     long added;
     int supportedVersion = 2;
-    int views;
     boolean isBroken;
     private long total;
 
@@ -57,7 +56,6 @@ class DerivedStateCheckTest {
       if (isBroken) {
         throw new IllegalStateException("injected");
       }
-      views++;
       return new State(total, new LinkedHashMap<>(values), added);
     }
 

@@ -98,10 +98,6 @@ public record DiskContents(
     return hasSnapshot && corrupt.isEmpty();
   }
 
-  private EntryId lastId() {
-    return log.idAt(log.lastIndex());
-  }
-
   /** Whether it has this entry's data, or an intact snapshot that covers its index. */
   public boolean supplies(EntryId entry) {
     if (hasSnapshot && log.snapshot().index() >= entry.index()) {

@@ -15,7 +15,6 @@ import dev.balsa.raft.node.context.Poll;
 import dev.balsa.raft.node.context.Topics;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
-import dev.balsa.raft.spi.Transport;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.TreeMap;
@@ -49,7 +48,6 @@ public final class ApplyLag implements GroupPart {
 
   private record Question(long index, Consumer<byte[]> reply) {}
 
-  private final Transport transport;
   private final GroupHandle group;
   private final GroupCore core;
   private final MemberQueries queries;
@@ -85,7 +83,6 @@ public final class ApplyLag implements GroupPart {
   private final Map<Long, Question> questions = new TreeMap<>();
 
   public ApplyLag(HostContext context, GroupHandle group, GroupCore core, MemberQueries queries) {
-    this.transport = context.transport;
     this.group = group;
     this.core = core;
     this.queries = queries;
