@@ -10,7 +10,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /** How a founding is stored in members' contexts, and what commit c2f0d16d makes of that. */
@@ -21,10 +20,6 @@ class FoundingLineTest {
   private static final String OTHER_LINE = PREFIX + "0000000000000007" + "0000000000000001";
   private static final String LONGEST = "x".repeat(MembershipCodec.MAX_CONTEXT_BYTES);
   private static final String ROOMY = LONGEST.substring(LINE.length());
-
-  /** Commit c2f0d16d takes the first match for the client address, and removes all from notes. */
-  private static final Pattern RELEASED_CLIENT_ADDRESS =
-      Pattern.compile("\n\037client-address=([^\\p{Cc}\\p{Zl}\\p{Zp}]{1,1024})(?=\n|\\z)");
 
   private static Membership of(Founding founding, String... contexts) {
     List<Member> members = new ArrayList<>();
