@@ -92,6 +92,7 @@ final class StartCommand implements Callable<Integer> {
     Map<String, Double> figures = new LinkedHashMap<>();
     try (Scratch scratch = Scratch.in(directory);
         var cluster = new GeneratedCluster(project, scratch.path())) {
+      cluster.orderFounding();
       long start = System.nanoTime();
       for (int id = 1; id <= 3; id++) {
         cluster.start(id);

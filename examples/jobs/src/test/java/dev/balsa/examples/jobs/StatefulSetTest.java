@@ -117,6 +117,10 @@ class StatefulSetTest {
     for (int pod : pods) {
       start("jobs-" + pod, arguments);
     }
+    awaitReady(pods);
+  }
+
+  private void awaitReady(int... pods) throws Exception {
     for (int pod : pods) {
       await(
           "pod " + pod + " is ready",
@@ -198,7 +202,11 @@ class StatefulSetTest {
 
   @Test
   void growsFromThreeToFiveAndAnEmptiedFounderReturns() throws Exception {
-    startAndAwait(0, 1, 2);
+    for (int pod = 0; pod < 3; pod++) {
+      start("jobs-" + pod, arguments);
+    }
+    admin("init");
+    awaitReady(0, 1, 2);
     startAndAwait(3, 4);
     admin("create 1 --hosts 1,4,5");
     runClient("submit");

@@ -11,6 +11,7 @@ import java.lang.ProcessBuilder.Redirect;
 import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -71,6 +72,11 @@ public final class GeneratedCluster implements AutoCloseable {
     builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
     builder.redirectErrorStream(true).redirectOutput(Redirect.appendTo(log(id).toFile()));
     members.put(id, builder.start());
+  }
+
+  /** Leaves the order to found the cluster for member 1's start. */
+  public void orderFounding() throws IOException {
+    Files.createFile(Files.createDirectories(directory.resolve("data/1")).resolve("init"));
   }
 
   /** Stops a member in order, and waits until it has ended. */

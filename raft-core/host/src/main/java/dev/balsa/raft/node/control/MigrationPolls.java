@@ -79,7 +79,7 @@ public final class MigrationPolls {
     return poll;
   }
 
-  /** As {@link #open}, for the {@link TrialReport} of each member that {@link #runsTrials}. */
+  /** As {@link #open}, for the {@link TrialReport} of each member. */
   public Poll<byte[]> openTrials(int version) {
     byte[] question = ByteBuffer.allocate(TRIAL_QUESTION_BYTES).putInt(version).array();
     Poll<byte[]> poll = queries.open(Topics.MIGRATIONS, question);
