@@ -174,7 +174,7 @@ final class OptionValues implements Cloneable {
     try {
       return Member.of(1, "").withZone(given.toLowerCase(Locale.ROOT)).zone().orElse("");
     } catch (IllegalArgumentException e) {
-      throw new InvalidOptionException(option, e.getMessage());
+      throw new InvalidOptionException(option, String.valueOf(e.getMessage()));
     }
   }
 

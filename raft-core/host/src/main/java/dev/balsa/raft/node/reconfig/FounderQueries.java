@@ -10,7 +10,6 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
-import dev.balsa.raft.node.peers.PeerDirectory;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -38,15 +37,13 @@ public final class FounderQueries implements GroupPart {
   }
 
   private final HostContext context;
-  private final PeerDirectory peers;
   private final GroupCore core;
 
   /** By the id of the founder that asks. */
   private final Map<Long, Round> rounds = new TreeMap<>();
 
-  public FounderQueries(HostContext context, PeerDirectory peers, GroupCore core) {
+  public FounderQueries(HostContext context, GroupCore core) {
     this.context = context;
-    this.peers = peers;
     this.core = core;
   }
 

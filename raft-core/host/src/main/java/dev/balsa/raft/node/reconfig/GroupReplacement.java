@@ -21,7 +21,6 @@ import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.Runbook;
 import dev.balsa.raft.node.context.Withdrawals;
-import dev.balsa.raft.node.peers.PeerDirectory;
 import dev.balsa.raft.node.sched.Task;
 import java.io.IOException;
 import java.util.List;
@@ -43,7 +42,6 @@ public final class GroupReplacement implements GroupPart {
   private final HostContext context;
   private final GroupHandle group;
   private final GroupCore core;
-  private final PeerDirectory peers;
   private final long id;
   private final MemberId self;
   private final Function<String, @Nullable PeerRefusalException> onLoss;
@@ -91,12 +89,10 @@ public final class GroupReplacement implements GroupPart {
       HostContext context,
       GroupHandle group,
       GroupCore core,
-      PeerDirectory peers,
       RecoveredLog log,
       Function<String, @Nullable PeerRefusalException> onLoss) {
     this.context = context;
     this.core = core;
-    this.peers = peers;
     this.group = group;
     this.id = group.id();
     this.self = context.identity.member();
