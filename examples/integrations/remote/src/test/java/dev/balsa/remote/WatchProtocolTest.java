@@ -7,15 +7,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.balsa.raft.service.Codec;
-import dev.balsa.remote.common.Failures;
 import dev.balsa.remote.proto.DataGrpc;
 import dev.balsa.remote.proto.Request;
-import dev.balsa.remote.proto.RequestBatch;
 import dev.balsa.remote.proto.Response;
-import dev.balsa.remote.proto.ResponseBatch;
 import dev.balsa.remote.proto.WatchRequest;
-import io.grpc.stub.StreamObserver;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -68,37 +63,5 @@ class WatchProtocolTest extends RemoteFixture {
     await(() -> metric(server, "watches") == 1 && metric(server, "memory_bytes") == 0);
     server.close();
     assertThatThrownBy(atClose::get).hasMessageContaining("STOPPED: the server is closing");
-  }
-
-  /** Answers as a server without watches does. Its authorizer allows no commands in shard 2. */
-  private static final class OlderServer extends DataGrpc.DataImplBase {
-    @Override
-    public StreamObserver<RequestBatch> pipeline(StreamObserver<ResponseBatch> out) {
-      out.onNext(ResponseBatch.newBuilder().setMaxMessageBytes(1024).build());
-      Consumer<Request> refuse =
-          request -> {
-            var failure =
-                request.getShard() == 2
-                    ? Failures.refused(
-                        "PERMISSION_DENIED",
-                        "the server's authorizer does not allow COMMAND to a caller")
-                    : Failures.refused(
-                        "INVALID", "set one of command, query, open_session and close_session");
-            var response = Response.newBuilder().setId(request.getId()).setFailure(failure);
-            out.onNext(ResponseBatch.newBuilder().addResponses(response).build());
-          };
-      return new StreamObserver<>() {
-        @Override
-        public void onNext(RequestBatch batch) {
-          batch.getRequestsList().forEach(refuse);
-        }
-
-        @Override
-        public void onError(Throwable error) {}
-
-        @Override
-        public void onCompleted() {}
-      };
-    }
   }
 }

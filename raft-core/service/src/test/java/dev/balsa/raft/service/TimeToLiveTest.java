@@ -120,20 +120,6 @@ class TimeToLiveTest {
     assertThat(isKept("key")).isTrue();
   }
 
-  private void recordForwards(List<Operation> into) {
-    group.network.intercept(
-        (message, delivery) -> {
-          if (message instanceof Propose propose) {
-            try {
-              into.add(Operation.CODEC.decode(propose.payloads().get(0)));
-            } catch (IOException e) {
-              throw new AssertionError(e);
-            }
-          }
-          delivery.run();
-        });
-  }
-
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void firstAttemptThatArrivesAfterItsRetryHasExpiredDoesNotRun(boolean durable) {
