@@ -70,6 +70,19 @@ class StalledHostTest {
   }
 
   @Test
+  void aReadJustAfterAnotherShowsThatTheWorkerIsBlocked() {
+    long blocked = hosts.begin().leader() % 3 + 1;
+    hosts.run(3_000);
+    hosts.await(hosts.node(blocked).readLocally(() -> true));
+    hosts.run(200);
+
+    hosts.heldApplies = blocked;
+    hosts.node(blocked).readLocally(() -> true);
+    hosts.run(8_000);
+    assertThat(problemsOf(blocked)).containsExactly(ProblemKind.APPLY_STALLED);
+  }
+
+  @Test
   void aSessionSendsNewCallsAwayAndRetriesTheOpenOne() {
     long blocked = hosts.begin().leader() % 3 + 1;
     var client = hosts.on(blocked).client(Hosts.SHARD);

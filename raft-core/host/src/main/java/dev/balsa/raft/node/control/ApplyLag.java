@@ -71,6 +71,9 @@ public final class ApplyLag implements GroupPart {
 
   private long nextProbe;
 
+  /** Whether reads were queued too soon after a probe to get their own. */
+  private boolean isProbeOwed;
+
   /** When the last probe counts as stalled. A sleeping group needs a timer to notice that. */
   private long probeDeadline = NEVER;
 
@@ -119,7 +122,12 @@ public final class ApplyLag implements GroupPart {
 
   /** Reads were queued. Without writes, only they show that another group blocks the worker. */
   public void onReads() {
-    if (probedAt == NEVER && group.ticks() >= nextProbe) {
+    if (probedAt != NEVER) {
+      return;
+    }
+    // Postponed and not dropped, because these may be the last reads for a long time.
+    isProbeOwed = group.ticks() < nextProbe;
+    if (!isProbeOwed) {
       probedAt = group.ticks();
       nextProbe = group.ticks() + electionTicks;
       probeDeadline = group.ticks() + stallTicks;
@@ -129,12 +137,17 @@ public final class ApplyLag implements GroupPart {
 
   @Override
   public long dueTick() {
+    if (isProbeOwed) {
+      return nextProbe;
+    }
     return probedAt == NEVER ? NEVER : probeDeadline;
   }
 
   @Override
   public void onTick(long now) {
-    if (now >= probeDeadline) {
+    if (isProbeOwed) {
+      onReads();
+    } else if (now >= probeDeadline) {
       probeDeadline = NEVER;
     }
   }
