@@ -39,6 +39,8 @@ module dev.balsa.raft {
       dev.balsa.raft.simulator,
       dev.balsa.remote,
       dev.balsa.server;
+  exports dev.balsa.raft.release to
+      dev.balsa.server;
   exports dev.balsa.raft.service.release to
       dev.balsa.jdbc,
       dev.balsa.raft.simulator,

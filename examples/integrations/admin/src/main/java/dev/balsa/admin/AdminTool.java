@@ -58,7 +58,8 @@ import picocli.CommandLine.ScopeType;
       BackupCommands.Take.class,
       BackupCommands.Verify.class,
       RestoreCommand.class,
-      KeepCommand.class
+      KeepCommand.class,
+      CheckBuildCommand.class
     },
     synopsisSubcommandLabel = "COMMAND",
     footer =

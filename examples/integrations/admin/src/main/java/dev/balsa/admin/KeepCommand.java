@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.admin;
 
+import dev.balsa.raft.service.release.DeployedBuild;
 import dev.balsa.raft.service.release.ReleaseFile;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -24,8 +28,18 @@ final class KeepCommand implements Runnable {
   @Parameters(index = "0", paramLabel = "VERSION", description = "The one that 'groups' shows.")
   int version;
 
-  @Parameters(index = "1", paramLabel = "JAR", description = "The jar that is deployed.")
-  Path jar;
+  @Parameters(
+      index = "1..*",
+      arity = "1..*",
+      paramLabel = "JAR",
+      description = "The jar that is deployed, or its class path, such as 'app.jar:lib/*'.")
+  List<String> jars;
+
+  @Option(
+      names = "--copy",
+      paramLabel = "NAME",
+      description = "A library to copy, which would otherwise only be pinned by its hash.")
+  List<String> copy = new ArrayList<>();
 
   @Option(
       names = "--into",
@@ -42,17 +56,25 @@ final class KeepCommand implements Runnable {
               .formatted(folder));
     }
     Path target = folder.resolve(ReleaseFile.NAME);
-    ReleaseFile.Kept kept;
-    try {
-      kept = ReleaseFile.keep(version, jar, target);
+    String jar = String.join(File.pathSeparator, jars);
+    DeployedBuild.Kept kept;
+    try (DeployedBuild build = DeployedBuild.open(jar)) {
+      kept = build.keep(version, copy, target);
     } catch (IOException e) {
       throw new AdminException("cannot keep %s as %s: %s".formatted(jar, target, e));
     }
     if (kept.isCarried()) {
       tool.terminal.notice(
           jar + " is not raised yet, so the release that it carries is kept, and not its own");
-    } else if (!kept.modules().isEmpty()) {
-      tool.terminal.notice("these modules are kept with it, but not hashed: " + kept.modules());
+    }
+    if (!kept.copied().isEmpty()) {
+      tool.terminal.notice("copied with the machine's jar: " + String.join(", ", kept.copied()));
+    }
+    if (!kept.pinned().isEmpty()) {
+      tool.terminal.notice("pinned by their hashes: " + String.join(", ", kept.pinned()));
+    }
+    if (kept.endsRollback()) {
+      tool.terminal.notice("a build with this file cannot run on preview 14 of Balsa");
     }
     tool.terminal.done(
         "kept the release %s of version %s as %s; commit that file"

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +35,7 @@ final class Listings {
             "max_level",
             "zone",
             "max_version",
+            "hash",
             "release");
     Map<Long, String> zones = Problems.zones(survey).byHost();
     for (MemberReport host : survey.newest().getHostsList()) {
@@ -56,6 +58,15 @@ final class Listings {
           report.map(HostReport::getSupportedFeatureLevel).orElse(null),
           zones.get(id),
           diagnosis.flatMap(own -> own.supportedVersion()).orElse(null),
+          diagnosis
+              .filter(own -> !own.runningReleases(0).isEmpty())
+              .map(
+                  own ->
+                      own.runningReleases(0).stream()
+                          .map(each -> each.getValue().hash())
+                          .distinct()
+                          .collect(Collectors.joining(",")))
+              .orElse(null),
           report.isEmpty() ? null : diagnosis.flatMap(own -> own.release()).orElse("unknown"));
     }
     return table;

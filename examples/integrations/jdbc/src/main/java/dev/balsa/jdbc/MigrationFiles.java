@@ -2,8 +2,6 @@
 package dev.balsa.jdbc;
 
 import dev.balsa.raft.service.Migration;
-import dev.balsa.raft.service.release.KeptLoader;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -90,14 +88,7 @@ public final class MigrationFiles {
     String path = folder.replaceAll("^(classpath:)?/*|/+$", "");
     MigrationFiles files = new MigrationFiles();
     try {
-      List<URL> roots;
-      if (owner.getClassLoader() instanceof KeptLoader kept) {
-        files.addKept(kept.filesIn(path + "/"));
-        roots = kept.libraryResources(path + "/");
-      } else {
-        roots = Collections.list(owner.getClassLoader().getResources(path + "/"));
-      }
-      for (URL root : roots) {
+      for (URL root : Collections.list(owner.getClassLoader().getResources(path + "/"))) {
         if (root.getProtocol().equals("file")) {
           files.addDirectory(Path.of(root.toURI()));
         } else if (root.openConnection() instanceof JarURLConnection jar) {
@@ -149,17 +140,6 @@ public final class MigrationFiles {
         } else {
           otherFiles.add(String.valueOf(file.getFileName()));
         }
-      }
-    }
-  }
-
-  private void addKept(Map<String, byte[]> contents) throws IOException {
-    for (Map.Entry<String, byte[]> each : contents.entrySet()) {
-      String file = each.getKey().substring(each.getKey().lastIndexOf('/') + 1);
-      if (isSql(file)) {
-        add(file, new ByteArrayInputStream(each.getValue()));
-      } else {
-        otherFiles.add(file);
       }
     }
   }

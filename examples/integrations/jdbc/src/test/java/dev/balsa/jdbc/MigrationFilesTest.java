@@ -11,7 +11,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Migration;
-import dev.balsa.raft.service.release.KeptLoader;
 import dev.balsa.raft.simulator.kit.TestMachine;
 import java.io.File;
 import java.io.IOException;
@@ -263,7 +262,6 @@ class MigrationFilesTest {
     copyClass(Migration.Source.class);
     Files.copy(jarOf(Logger.class), directory.resolve("app/BOOT-INF/lib/slf4j-api.jar"));
     copyClass(MigrationFiles.class.getDeclaredClasses()[0]);
-    copyClass(KeptLoader.class);
     Path manifest = write("manifest", "Start-Class: " + Application.class.getName() + "\n");
     // The launcher takes the jar that holds its own class for the application.
     try (var from = FileSystems.newFileSystem(jarOf(JarLauncher.class));

@@ -3,6 +3,8 @@ package dev.balsa.server;
 
 import dev.balsa.raft.node.BalsaRelease;
 import dev.balsa.raft.node.PeerRefusalException;
+import dev.balsa.raft.release.WrongBuildException;
+import dev.balsa.raft.spi.UnsupportedVersionException;
 import dev.balsa.server.settings.Setting;
 import dev.balsa.server.settings.SettingException;
 import java.io.IOException;
@@ -23,7 +25,9 @@ final class ServerProcess {
   private static final Logger LOG = LoggerFactory.getLogger(BalsaServer.class);
   static final int FAILED = 1;
   static final int WRONG_SETTING = 2;
-  private static final int REFUSED_BY_PEERS = 5;
+
+  /** By its peers, or because of its build. A restart does not help. */
+  private static final int REFUSED = WrongBuildException.EXIT_STATUS;
 
   private static final String USAGE =
       """
@@ -131,7 +135,7 @@ final class ServerProcess {
 
   /** Also on standard error, because the application's logging may be off or buffered. */
   private static int report(Throwable failure) {
-    if (failure instanceof IOException) {
+    if (failure instanceof IOException || WrongBuildException.isCauseOf(failure)) {
       LOG.debug("the member has failed", failure);
     } else {
       LOG.error("the member has failed", failure);
@@ -139,10 +143,11 @@ final class ServerProcess {
     System.err.println(
         "the member has stopped: " + Objects.requireNonNullElse(failure.getMessage(), failure));
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      if (cause instanceof PeerRefusalException refusal && !refusal.isRepairedByRestart()) {
-        return REFUSED_BY_PEERS;
+      if (cause instanceof UnsupportedVersionException
+          || (cause instanceof PeerRefusalException refusal && !refusal.isRepairedByRestart())) {
+        return REFUSED;
       }
     }
-    return FAILED;
+    return WrongBuildException.isCauseOf(failure) ? REFUSED : FAILED;
   }
 }

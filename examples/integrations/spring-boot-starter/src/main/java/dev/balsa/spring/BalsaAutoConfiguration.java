@@ -154,7 +154,8 @@ public final class BalsaAutoConfiguration {
     <C, R> RaftNode<Applied<R>> balsaNode(
         RaftHost host, HostFactory factory, GroupService<C, R> service, RemoteFactory remote)
         throws IOException {
-      RaftNode<Applied<R>> node = factory.startGroup(host, service.machine);
+      RaftNode<Applied<R>> node =
+          BuildRefusal.around(() -> factory.startGroup(host, service.machine));
       remote.advertiseIn(node);
       return node;
     }
@@ -208,7 +209,7 @@ public final class BalsaAutoConfiguration {
       Shards.Builder<C, R, M> builder = service.shards.apply(host);
       remote.advertised().ifPresent(builder::clientAddress);
       factory.conversion().configure(host, builder);
-      return builder.start();
+      return BuildRefusal.around(builder::start);
     }
 
     @Bean

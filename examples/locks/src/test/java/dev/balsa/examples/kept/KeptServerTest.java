@@ -230,7 +230,8 @@ class KeptServerTest {
     start(release(1, PREVIOUS));
     add();
     Build hotfix = release(1, PREVIOUS).with("fix.txt", "");
-    String setting = "--node.accept-release=" + KeptRelease.hashOf(builds.type(hotfix, "Shop"));
+    String setting =
+        "--node.accept-release=" + KeptRelease.idOf(builds.type(hotfix, "Shop")).hash();
     assertThatThrownBy(() -> start(hotfix)).hasMessageContaining(setting);
     assertThatThrownBy(() -> start(hotfix, "--node.accept-release=any"))
         .hasMessageContaining("balsa.node.accept-release");

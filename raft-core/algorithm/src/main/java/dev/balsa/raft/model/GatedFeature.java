@@ -109,6 +109,9 @@ public enum GatedFeature {
   /** A SQL group that has rows can turn on strict mode, and keeps its conversions of values. */
   STRICT_MODE_KEEPS_VALUES(9),
 
+  /** A raise of the application version compares all jars of the members' releases. */
+  RELEASES_HAVE_ALL_JARS(9),
+
   /** A remote port with TLS binds each new session to its client's certificate by default. */
   BOUND_SESSIONS(9);
 

@@ -4,10 +4,10 @@ package dev.balsa.raft.diagnosis;
 import dev.balsa.raft.diagnosis.Step.Action;
 import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.release.ReleaseId;
 import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.MigrationControl;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +23,7 @@ final class BuildRules {
   /** Beside {@link ProblemKind#REPLICA_FAILED}: the group runs another release. */
   static final String WRONG_BUILD = "wrong-build";
 
-  /** The group's version, and the hash of the release that runs it here. */
+  /** The group's version, and the {@link ReleaseId} of the release that runs it here. */
   static final String RELEASE = "release";
 
   /** The supported version, if it is above the group's. */
@@ -49,8 +49,11 @@ final class BuildRules {
     }
     if (version < control.oldestRunnableVersion()) {
       findings.put(NO_CODE, Integer.toString(version));
-    } else if (control.runsPreviousRelease() && !"".equals(control.releaseHash(version))) {
-      findings.put(RELEASE, version + " " + control.releaseHash(version));
+    } else {
+      ReleaseId id = control.releaseAt(version);
+      if (id != null && !id.jarHash().isEmpty()) {
+        findings.put(RELEASE, version + " " + id);
+      }
     }
     return findings;
   }
@@ -106,12 +109,12 @@ final class BuildRules {
 
   /** No start is refused for that among founders, after a restore, or with node.accept-release. */
   static void findOtherBuilds(ServiceRules service, GroupView group) {
-    String usual = usualRelease(group);
-    List<Long> odd = group.hosts(each -> differs(each, usual));
+    RunningRelease usual = usualRelease(group);
+    List<Long> odd = group.hosts(each -> RunningRelease.of(each).differsFrom(usual));
     if (!odd.isEmpty()) {
       String detail =
           "different builds run application version %s, so rows can differ; the start needs --node.accept-release=%s (see docs/4-operate/runbook.md#wrong-build)"
-              .formatted(versionOf(usual), usual.substring(usual.indexOf(' ') + 1));
+              .formatted(usual.version(), usual.id().hash());
       List<Step> steps =
           List.of(group.step(Action.DEPLOY_BUILD, odd), group.step(Action.CHECK, List.of()));
       service.found.add(
@@ -121,37 +124,22 @@ final class BuildRules {
   }
 
   static boolean runsOtherBuild(GroupView group, ReplicaReport replica) {
-    return differs(replica, usualRelease(group));
-  }
-
-  /** A replica that lags may be at an earlier version. */
-  private static boolean differs(ReplicaReport replica, String usual) {
-    String own = releaseOf(replica);
-    return !own.isEmpty() && !own.equals(usual) && versionOf(own) == versionOf(usual);
+    return RunningRelease.of(replica).differsFrom(usualRelease(group));
   }
 
   /** What most voters run at the highest version; in a tie, what the leader runs. */
-  private static String usualRelease(GroupView group) {
-    List<String> votes =
+  private static RunningRelease usualRelease(GroupView group) {
+    List<RunningRelease> votes =
         group.current.stream()
             .filter(each -> group.voters.contains(each.host()))
-            .map(BuildRules::releaseOf)
+            .map(RunningRelease::of)
             .toList();
     return group.current.stream()
         .sorted(GroupView.LATEST.reversed())
-        .map(BuildRules::releaseOf)
+        .map(RunningRelease::of)
         .max(
-            Comparator.comparingInt(BuildRules::versionOf)
-                .thenComparingInt(release -> Collections.frequency(votes, release)))
-        .orElse("");
-  }
-
-  private static String releaseOf(ReplicaReport replica) {
-    String text = replica.findings().getOrDefault(RELEASE, "");
-    return text.matches("\\d{1,9} \\p{XDigit}{16}") ? text : "";
-  }
-
-  private static int versionOf(String release) {
-    return release.isEmpty() ? 0 : Integer.parseInt(release.substring(0, release.indexOf(' ')));
+            Comparator.comparingInt(RunningRelease::version)
+                .thenComparingLong(release -> votes.stream().filter(release::fits).count()))
+        .orElse(RunningRelease.NONE);
   }
 }

@@ -4,6 +4,7 @@ package dev.balsa.raft.diagnosis;
 import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.release.ReleaseId;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.shard.Shards;
 import java.io.ByteArrayInputStream;
@@ -274,6 +275,24 @@ public final class HostReport {
   }
 
   /**
+   * The releases that the host's replicas run, each with its application version. Empty unless
+   * their machines call {@code runPreviousRelease}.
+   *
+   * @param group 0 for all
+   * @hidden
+   */
+  @SuppressWarnings({"exports", "InvalidBlockTag"}) // for balsa-admin
+  public List<Map.Entry<Integer, ReleaseId>> runningReleases(long group) {
+    return replicas.stream()
+        .filter(each -> group == 0 || each.group() == group)
+        .map(RunningRelease::of)
+        .filter(each -> each.version() > 0)
+        .distinct()
+        .map(each -> Map.entry(each.version(), each.id()))
+        .toList();
+  }
+
+  /**
    * The report as at most {@link #MAX_BYTES} bytes.
    *
    * @throws IllegalStateException if it does not fit
@@ -295,14 +314,11 @@ public final class HostReport {
       write(out, ZONE, zones);
       write(out, UNFINISHED, List.copyOf(unfinished.values()));
       write(out, RELEASE, releases);
-      write(
-          out,
-          BUILD,
-          replicas.stream()
-              .map(BuildReport::of)
-              .filter(each -> !each.findings().isEmpty())
-              .toList());
+      List<BuildReport> builds =
+          replicas.stream().map(BuildReport::of).filter(it -> !it.findings().isEmpty()).toList();
+      write(out, BUILD, builds.stream().map(BuildReport::withoutJars).toList());
       write(out, Codec.STRING, List.copyOf(engines));
+      write(out, BUILD, builds);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -340,6 +356,9 @@ public final class HostReport {
       Map<Long, Map<String, String>> builds = new TreeMap<>();
       read(in, BUILD).forEach(each -> builds.put(each.group(), each.findings()));
       report.engines.addAll(read(in, Codec.STRING));
+      if (in.available() > 0) { // the report of preview 14 ends here
+        read(in, BUILD).forEach(each -> builds.put(each.group(), each.findings()));
+      }
       report.replicas.replaceAll(
           each -> BuildReport.replaceIn(each, builds.getOrDefault(each.group(), Map.of())));
       return report;

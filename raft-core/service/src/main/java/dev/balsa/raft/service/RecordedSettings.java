@@ -3,6 +3,7 @@ package dev.balsa.raft.service;
 
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.quorum.Quorum;
+import dev.balsa.raft.release.WrongBuildException;
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shapes;
 import dev.balsa.raft.spi.MachineControl;
@@ -167,7 +168,7 @@ final class RecordedSettings implements MachineControl.Settings, Shapes.Source {
     if (conflict != null
         && !(recorded.isProvisional()
             && recorded.conflictWith(ownShapes.at(recorded.version())) == null)) {
-      throw new IOException(
+      throw new WrongBuildException(
           "this member's records do not match the group's: %s. Start it with the records that the other members have; its data is kept. To extend a record, append a component with @Since"
               .formatted(conflict));
     }

@@ -2,6 +2,7 @@
 package dev.balsa.raft.service;
 
 import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.release.WrongBuildException;
 import dev.balsa.raft.service.release.KeptRelease;
 import dev.balsa.raft.service.release.Overrides;
 import dev.balsa.raft.service.release.Release;
@@ -78,8 +79,9 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
    *
    * @param arguments for the previous release's constructor, which takes those that it needs by
    *     their types. None may be null, or of one of the team's own classes
-   * @throws IllegalArgumentException if the previous release does not fit, or if the next release
-   *     could not keep this one, as with a hook for opening or committing the database
+   * @throws IllegalArgumentException if the next release could not keep this one, as with a hook
+   *     for opening or committing the database. A previous release that does not fit fails the
+   *     start
    */
   protected final void runPreviousRelease(Object... arguments) {
     if (control.kept != null) {
@@ -93,12 +95,28 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
     Overrides.ofMachine(getClass(), TypedDurableStateMachine.class)
         .requireNoStateHook("runPreviousRelease", Migration.Action.class);
     KeptRelease kept = new KeptRelease(getClass(), arguments);
-    if (kept.newMachine() instanceof TypedDurableStateMachine<?, ?> previous) {
-      runUntil(kept.firstVersion(), previous);
-    } else if (kept.firstVersion() > 1) {
+    if (kept.firstVersion() > 1) {
       runsFrom(kept.firstVersion());
     }
     control.kept = kept;
+  }
+
+  /** Not in the constructor, where the directory of the database is not known yet. */
+  @Override
+  final synchronized void loadKeptRelease(@Nullable Path directory) throws IOException {
+    KeptRelease kept = control.kept;
+    if (kept == null || !kept.hasPrevious() || ownRelease.copy() != null) {
+      return;
+    }
+    try {
+      var previous = (TypedDurableStateMachine<?, ?>) kept.newMachine(directory);
+      shareWith(previous);
+      control.traits().requireFit(previous.control.traits(), kept.firstVersion());
+      previous.requireFittingCopies();
+      ownRelease.attach(previous.ownRelease);
+    } catch (IllegalArgumentException e) {
+      throw new WrongBuildException(String.valueOf(e.getMessage()), e);
+    }
   }
 
   /**
@@ -130,6 +148,10 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
               .formatted(copy.getClass().getName()));
     }
     beginAt(version, copy.ownRelease);
+    shareWith(copy);
+  }
+
+  private void shareWith(TypedDurableStateMachine<?, ?> copy) {
     Class<?> base = shareDatabaseWith(copy);
     new Overrides(getClass(), base).requireNoStateHook("runUntil", Migration.Action.class);
     new Overrides(copy.getClass(), base).requireNoStateHook("runUntil", Migration.Action.class);
@@ -448,6 +470,7 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
               .formatted(getClass().getName()));
     }
     requireFittingCopies();
+    loadKeptRelease(null); // a host has already loaded it
     // Unit tests of a machine that does not use its context pass null.
     if (context != null) {
       checks.onCorruption = context::reportFailure;

@@ -191,7 +191,8 @@ class KeptReleaseTest {
     };
     assertThat(ToolProvider.findFirst("jar").orElseThrow().run(System.out, System.err, arguments))
         .isZero();
-    ReleaseFile.keep(version, jar, resources.resolve("previous.release"));
+    ReleaseFile.main(
+        new String[] {Integer.toString(version), jar.toString(), resources.toString()});
   }
 
   /** The project's simulation, with one short seed. */

@@ -102,7 +102,8 @@ class KeepableTest extends Shops {
   @Test
   void theMachineMustKeepItsName() {
     Build renamed = edited("Shop", "Store").plus(builds.kept(1, first));
-    assertThatThrownBy(() -> machine(builds.type(renamed, "Store")))
+    assertThatThrownBy(
+            () -> TestMachine.start(Codec.STRING, () -> machine(builds.type(renamed, "Store"))))
         .hasMessageContaining("previous.release has no class com.example.Store");
   }
 

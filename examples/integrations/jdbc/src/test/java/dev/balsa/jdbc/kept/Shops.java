@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc.kept;
 
+import dev.balsa.raft.release.ReleaseId;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.service.release.Builds;
 import dev.balsa.raft.service.release.Builds.Build;
@@ -106,8 +107,12 @@ abstract class Shops {
     return (TypedMachine<String, Long>) Builds.create(type, arguments);
   }
 
+  ReleaseId id(Build build) {
+    return KeptRelease.idOf(builds.type(build, "Shop"));
+  }
+
   String hash(Build build) {
-    return KeptRelease.hashOf(builds.type(build, "Shop"));
+    return id(build).hash();
   }
 
   @SuppressWarnings("unchecked") // see SOURCE

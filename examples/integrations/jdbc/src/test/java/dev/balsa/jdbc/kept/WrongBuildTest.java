@@ -11,6 +11,8 @@ import dev.balsa.raft.diagnosis.Step.Action;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.release.ReleaseId;
+import dev.balsa.raft.release.WrongBuildException;
 import dev.balsa.raft.service.release.Builds.Build;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -337,7 +339,65 @@ class WrongBuildTest extends Shops {
     assertThat(line).contains(field);
     Files.writeString(file, line.replace(field, other));
     cluster.start(3, machine(shop(11)));
-    assertThat(file).hasContent(line.replace(hash(first), hash(shop(11))));
+    assertThat(file)
+        .hasContent(
+            line.replace(id(first).toString(), id(shop(11)).toString())
+                .replace(id(first).jarHash(), id(shop(11)).jarHash()));
+  }
+
+  @Test
+  void preview14ReadsTheFileAndItsOwnIsEnforced() throws IOException {
+    begin();
+    cluster.stop(3);
+    Path file = cluster.releaseRecord(3);
+    String line = Files.readString(file).substring(0, 256).strip();
+    assertThat(line)
+        .isEqualTo(
+            "cluster 4d group 1 generation 0 version 1 method 1 hash " + id(first).jarHash());
+    Files.writeString(file, line + "\n");
+    assertRefused(shop(11), first, "has run the release " + id(first).jarHash());
+    assertThat(file).content().contains(id(first).toString());
+  }
+
+  @Test
+  void anUpdateOfALibraryNeedsItsLineAndThenOnlyARestart() throws IOException {
+    Build user = edited("String loader() {", "String fees = \"fees.txt\"; String loader() {");
+    Class<?> deployed = withLibrary(user, "1");
+    cluster.deploy(() -> machine(deployed));
+    cluster.write(1, "a");
+    assertThatThrownBy(() -> cluster.start(3, machine(withLibrary(user, "2"))))
+        .isInstanceOf(WrongBuildException.class)
+        .hasMessageContainingAll("which differs in fees", "keep-release 1", "'same fees'");
+
+    Class<?> declared = withLibrary(user.with(ReleaseId.RULES, "same fees"), "2");
+    for (Class<?> build : List.of(declared, deployed, declared)) {
+      cluster.start(3, machine(build));
+      assertThat(cluster.write(3, "b")).isEqualTo(1);
+      assertThat(cluster.problems()).isEmpty();
+    }
+  }
+
+  private Class<?> withLibrary(Build build, String version) throws IOException {
+    Path library = builds.jar("fees-" + version + ".jar", Build.EMPTY.with("fees.txt", version));
+    return builds.type(builds.classPath(builds.jar(build), library), "Shop");
+  }
+
+  @Test
+  void aNewServiceInAClassFolderIsRefused() throws IOException {
+    Class<?> unpacked = builds.type(builds.classPath(builds.folder(first)), "Shop");
+    assertThatThrownBy(() -> cluster.start(1, machine(unpacked)))
+        .isInstanceOf(WrongBuildException.class)
+        .hasMessageContainingAll("class folder", "--dev");
+    begin();
+  }
+
+  @Test
+  void theKeptJarsLieBesideTheDatabase() throws IOException {
+    begin();
+    deploy(second);
+    Object kept = cluster.node(1).machineControl().orElseThrow().earlierReleases().get(0);
+    assertThat(kept.getClass().getResource("Shop.class").toString())
+        .contains(cluster.databases(1).resolve("kept-release").toUri().getRawPath());
   }
 
   /** A build without the call deletes the file, as releases of Balsa without the check do. */
@@ -348,14 +408,14 @@ class WrongBuildTest extends Shops {
     deploy(plain);
     cluster.write(1, "a");
     deploy(shop(2).plus(builds.kept(1, plain)));
-    assertThat(cluster.releaseRecord(1)).content().contains(hash(plain));
+    assertThat(cluster.releaseRecord(1)).content().contains(id(plain).toString());
 
     Build hotfix = version == 1 ? plain.with("fix.txt", "fix") : withColumn(plain, 2);
     deploy(hotfix);
     cluster.raise(version);
     deploy(hotfix.plus(shop(2).only("com/")).plus(builds.kept(version, hotfix)));
     assertThat(cluster.write(1, "b")).isEqualTo(1);
-    assertThat(cluster.releaseRecord(1)).content().contains(hash(hotfix));
+    assertThat(cluster.releaseRecord(1)).content().contains(id(hotfix).toString());
   }
 
   @Test

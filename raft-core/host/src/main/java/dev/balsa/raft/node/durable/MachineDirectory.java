@@ -189,6 +189,15 @@ public final class MachineDirectory {
     return found;
   }
 
+  Path machineRoot() {
+    return FileTrees.parent(path);
+  }
+
+  /** Whether any group of this host has been opened. */
+  boolean hostHasDatabase() throws IOException {
+    return FileTrees.list(machineRoot()).stream().anyMatch(it -> Files.exists(it.resolve("data")));
+  }
+
   Path data() {
     return path.resolve("data");
   }

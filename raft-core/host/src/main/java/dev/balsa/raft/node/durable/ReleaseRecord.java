@@ -4,10 +4,15 @@ package dev.balsa.raft.node.durable;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.sched.HostLogger;
+import dev.balsa.raft.release.ReleaseId;
+import dev.balsa.raft.release.WrongBuildException;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineControl;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.regex.Matcher;
@@ -30,11 +35,16 @@ final class ReleaseRecord {
 
   static final String FILE = "balsa.release";
 
-  /** Names the way of hashing. Hashes of different methods cannot be compared. */
-  private static final int METHOD = 1;
+  /** Preview 14 reads only this much, so the first line is padded to it. */
+  private static final int FIRST_LINE_BYTES = 256;
 
-  private static final Pattern LINE =
-      Pattern.compile("(.+) version (\\d{1,9}) method " + METHOD + " hash (\\p{XDigit}{16})");
+  private static final int MAX_BYTES = 1 << 20;
+
+  private static final Pattern TEXT =
+      Pattern.compile("(.+) version (\\d{1,9}) method 1 hash (\\p{XDigit}{16}) *(?:\n(.+))?\n?");
+
+  /** What a file says. */
+  private record Stored(int version, ReleaseId release) {}
 
   /** A member's own file says nothing of the others: this one may have run the wrong build. */
   private static final String OWN_DATA = "this member has run";
@@ -62,40 +72,58 @@ final class ReleaseRecord {
             .filter(each -> each.runsPreviousRelease() && context.options.checkRelease())
             .orElse(null);
     context.state.wrongBuilds.remove(group);
-    if (control != null
-        && Objects.equals(control.releaseHash(control.supportedVersion()), "")
-        && context.state.reportedUnhashedBuild.compareAndSet(false, true)) {
+  }
+
+  /**
+   * Refuses a release that the next one could not keep, while it can still be changed.
+   *
+   * @param isNewService whether the host founds this group, and has no database yet
+   */
+  void requireKeepable(boolean isNewService) throws IOException {
+    ReleaseId own = control == null ? null : control.releaseAt(control.supportedVersion());
+    if (own == null || !own.hasFolder()) {
+      return;
+    } else if (isNewService) {
+      throw new WrongBuildException(
+          "a part of this release is in a class folder, so the next release could not keep it, and members could not check it. Deploy jars, as Jib does with containerizingMode=packaged. For development, start with --dev, or set checkRelease to false");
+    } else if (context.state.reportedUnhashedBuild.compareAndSet(false, true)) {
       LOG.warn(
-          "this build cannot be hashed, because {} is in no jar, so this member cannot check that it runs the group's release; deploy a jar",
-          machine.getClass().getName());
+          "this build cannot be hashed whole, because a part of it is in a class folder. Before the next release, pack the same classes into a jar, and deploy that with a rolling restart");
     }
   }
 
   /** Checks the build against the database that has been opened at this index. */
   void requireFitsDatabase(long index) throws IOException {
-    Matcher stored = read(file, index);
-    if (stored != null && control != null && versionOf(stored) == control.version()) {
+    Stored stored = read(file, index);
+    if (stored != null && control != null && stored.version == control.version()) {
       requireFit(control, stored, OWN_DATA);
     }
   }
 
   /** Checks the build against the checkpoint that is about to be installed at this index. */
   void requireFitsCheckpoint(Path checkpoint, long index) throws IOException {
-    Matcher stored = read(checkpoint.resolve(FILE), index);
+    Stored stored = read(checkpoint.resolve(FILE), index);
     if (stored != null && control != null) {
       requireFit(control, stored, "the group runs");
     }
   }
 
-  private static int versionOf(Matcher line) {
-    return Integer.parseInt(line.group(2));
+  /** Null if the file proves nothing, as after a restore, which founds the group anew. */
+  private @Nullable Stored read(Path path, long index) throws IOException {
+    Matcher text = TEXT.matcher(control == null ? "" : textOf(path));
+    if (!text.matches() || !text.group(1).equals(foundingAt(index))) {
+      return null;
+    }
+    String id = Objects.requireNonNullElse(text.group(4), text.group(3));
+    return new Stored(Integer.parseInt(text.group(2)), ReleaseId.parse(id));
   }
 
-  /** Null if the file proves nothing, as after a restore, which founds the group anew. */
-  private @Nullable Matcher read(Path path, long index) throws IOException {
-    String text = control == null ? null : MachineDirectory.read(path);
-    Matcher line = LINE.matcher(Objects.toString(text, ""));
-    return line.matches() && line.group(1).equals(foundingAt(index)) ? line : null;
+  private static String textOf(Path path) throws IOException {
+    try (InputStream in = Files.newInputStream(path)) {
+      return new String(in.readNBytes(MAX_BYTES), StandardCharsets.UTF_8);
+    } catch (NoSuchFileException e) {
+      return "";
+    }
   }
 
   private String foundingAt(long index) {
@@ -106,7 +134,7 @@ final class ReleaseRecord {
             Founding.generationOf(index));
   }
 
-  private void requireFit(MachineControl build, Matcher stored, String who) throws IOException {
+  private void requireFit(MachineControl build, Stored stored, String who) throws IOException {
     String finding = misfit(build, stored, who);
     if (finding == null) {
       return;
@@ -117,17 +145,25 @@ final class ReleaseRecord {
     } else if (!context.options.acceptRelease().equals(named)) {
       String override =
           " Only if the others already run this build, the group has halted or the deployed jar is lost, start this build once with --node.accept-release=%s. Then run 'balsa-admin check'.";
-      throw refusal(stored, finding, override.formatted(named), null);
+      ReleaseId own = releaseOf(build, stored.version);
+      String libraries = own == null ? "" : own.adviceOnLibraries(stored.release);
+      throw refusal(stored, finding, libraries + override.formatted(named), null);
     }
     LOG.warn("group {}: {}; node.accept-release lets it start", group, finding);
   }
 
   /** The value of node.accept-release that lets this build start; empty if none does. */
-  private static String acceptableHash(MachineControl build, Matcher stored) {
+  private static String acceptableHash(MachineControl build, Stored stored) {
     // Without code for the version, the setting names the build's own release.
-    int used = versionOf(stored);
-    int named = used < build.oldestRunnableVersion() ? build.supportedVersion() : used;
-    return used > build.supportedVersion() ? "" : Objects.toString(build.releaseHash(named), "");
+    ReleaseId named = releaseOf(build, stored.version);
+    if (named == null && stored.version < build.supportedVersion()) {
+      named = releaseOf(build, build.supportedVersion());
+    }
+    return named == null ? "" : named.hash();
+  }
+
+  private static @Nullable ReleaseId releaseOf(MachineControl build, int version) {
+    return version > build.supportedVersion() ? null : build.releaseAt(version);
   }
 
   /**
@@ -135,7 +171,7 @@ final class ReleaseRecord {
    * refusal, because that failure's own advice would only lead to it.
    */
   void maybeBlameBuild(Exception failure, long lastIndex) throws IOException {
-    Matcher stored = read(file, lastIndex);
+    Stored stored = read(file, lastIndex);
     if (stored == null || control == null) {
       return;
     }
@@ -149,21 +185,26 @@ final class ReleaseRecord {
   }
 
   /** Null if the build has the stored release, or cannot be hashed. */
-  private static @Nullable String misfit(MachineControl build, Matcher stored, String who) {
-    int used = versionOf(stored);
-    String own = used > build.supportedVersion() ? null : build.releaseHash(used);
-    return stored.group(3).equals(own) || Objects.equals(own, "")
-        ? null
-        : "%s the release %s at application version %s, but this build has %s for that version"
-            .formatted(who, stored.group(3), used, own == null ? "no code" : "the release " + own);
+  private static @Nullable String misfit(MachineControl build, Stored stored, String who) {
+    ReleaseId own = releaseOf(build, stored.version);
+    if (own != null && own.fits(stored.release)) {
+      return null;
+    }
+    String has =
+        own == null
+            ? "no code for that version"
+            : "the release %s for that version, which differs in %s"
+                .formatted(own.hash(), own.describeDifferences(stored.release));
+    return "%s the release %s at application version %s, but this build has %s"
+        .formatted(who, stored.release.hash(), stored.version, has);
   }
 
   private IOException refusal(
-      Matcher stored, String finding, String more, @Nullable Exception cause) {
+      Stored stored, String finding, String more, @Nullable Exception cause) {
     context.state.wrongBuilds.put(group, finding);
-    return new IOException(
+    return new WrongBuildException(
         "%s. Start the jar that the other members run. To deploy new code, run 'balsa-admin keep-release %s DEPLOYED_JAR' in the project, and build again.%s This member's data is kept (see docs/4-operate/runbook.md#wrong-build)"
-            .formatted(finding, versionOf(stored), more),
+            .formatted(finding, stored.version, more),
         cause);
   }
 
@@ -190,18 +231,21 @@ final class ReleaseRecord {
     if (control == null || control.isReleaseProvisional()) {
       return null;
     }
-    String hash = control.releaseHash(control.version());
-    return hash == null || hash.isEmpty()
-        ? null
-        : "%s version %s method %s hash %s"
-            .formatted(foundingAt(index), control.version(), METHOD, hash);
+    ReleaseId id = control.releaseAt(control.version());
+    if (id == null || id.jarHash().isEmpty()) {
+      return null;
+    }
+    String line =
+        "%s version %s method 1 hash %s"
+            .formatted(foundingAt(index), control.version(), id.jarHash());
+    return line + " ".repeat(FIRST_LINE_BYTES - line.length()) + "\n" + id;
   }
 
   private void store(@Nullable String line) {
     try {
       if (line == null) {
         Files.deleteIfExists(file);
-      } else if (!line.equals(MachineDirectory.read(file))) {
+      } else if (!(line + "\n").equals(textOf(file))) {
         FileTrees.create(FileTrees.parent(file));
         MachineDirectory.write(file, line);
       }

@@ -1,33 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service.release;
 
+import dev.balsa.raft.release.ReleaseId;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Modifier;
-import java.net.JarURLConnection;
-import java.net.URISyntaxException;
 import java.net.URL;
-import java.net.URLConnection;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.CodeSource;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import java.util.zip.ZipFile;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One call of {@code runPreviousRelease}: finds the kept release of a machine's class, and creates
@@ -35,36 +25,6 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 public final class KeptRelease {
-  private static final Logger LOG = LoggerFactory.getLogger(KeptRelease.class);
-
-  /** One loader for all shards and simulated members. Empty in a first release. */
-  private static final ClassValue<Optional<KeptLoader>> LOADERS =
-      new ClassValue<>() {
-        @Override
-        protected Optional<KeptLoader> computeValue(Class<?> machine) {
-          try {
-            return findPrevious(machine);
-          } catch (IOException e) {
-            throw new UncheckedIOException(e.getMessage(), e);
-          }
-        }
-      };
-
-  private static final ClassValue<String> HASHES =
-      new ClassValue<>() {
-        @Override
-        protected String computeValue(Class<?> machine) {
-          try {
-            return machine.getClassLoader() instanceof KeptLoader kept
-                ? kept.hash
-                : hashOfJar(locationOf(machine));
-          } catch (IOException | URISyntaxException | IllegalArgumentException e) {
-            LOG.warn("cannot read the jar of {}", machine.getName(), e);
-            return "";
-          }
-        }
-      };
-
   /** Code of a release. */
   public interface Action<T extends @Nullable Object, E extends Exception> {
     T run() throws E;
@@ -73,11 +33,10 @@ public final class KeptRelease {
   private final Class<?> machine;
   private final List<Object> arguments;
 
-  /** Null in a first release, and in a kept one, which has lost its own previous release. */
-  private final @Nullable KeptLoader previous;
+  private final RunningBuild build;
 
   /**
-   * Reads the machine's jar and its kept release, once for each class.
+   * Hashes the machine's jars and reads its kept release, once for each class.
    *
    * @throws IllegalArgumentException if the next release could not create this machine
    */
@@ -88,70 +47,40 @@ public final class KeptRelease {
     }
     this.machine = machine;
     this.arguments = List.of(arguments);
-    // Now, because a later deploy may overwrite the jar of the running process.
-    var unused = hashOf(machine);
-    if (machine.getClassLoader() instanceof KeptLoader) {
-      previous = null;
-    } else {
+    if (!(machine.getClassLoader() instanceof KeptLoader)) {
       requireKeepable();
-      previous = LOADERS.get(machine).orElse(null);
     }
-  }
-
-  /** The class path may also have the file of another service, whose API this one uses. */
-  private static Optional<KeptLoader> findPrevious(Class<?> machine) throws IOException {
-    ClassLoader loader = machine.getClassLoader();
-    String path = pathOf(machine.getName());
-    String ownRoot = KeptLoader.rootOf(loader.getResource(path), path);
-    for (URL url : Collections.list(loader.getResources(ReleaseFile.NAME))) {
-      URLConnection connection = url.openConnection();
-      connection.setUseCaches(false); // a cached jar would stay open
-      try (InputStream in = connection.getInputStream()) {
-        ReleaseFile file = ReleaseFile.read(in);
-        if (KeptLoader.rootOf(url, ReleaseFile.NAME).equals(ownRoot)
-            || Stream.<Class<?>>iterate(machine, Objects::nonNull, Class::getSuperclass)
-                .filter(type -> !Modifier.isAbstract(type.getModifiers()))
-                .anyMatch(type -> file.content.files.containsKey(pathOf(type.getName())))) {
-          return Optional.of(new KeptLoader(file, url, loader));
-        }
-      }
-    }
-    return Optional.empty();
+    build = RunningBuild.of(machine);
   }
 
   /** The lowest version at which the machine's own code runs. */
   public int firstVersion() {
-    if (machine.getClassLoader() instanceof KeptLoader kept) {
-      return kept.firstVersion;
-    }
-    return previous == null ? 1 : previous.version + 1;
+    return build.firstVersion;
   }
 
-  /** The hash of the release that has this class; empty if that is in no jar, as in an IDE. */
-  public static String hashOf(Class<?> machine) {
-    return HASHES.get(machine);
+  /** Whether the build carries a previous release. */
+  public boolean hasPrevious() {
+    return build.previous != null;
+  }
+
+  /** The release that runs at this application version; null if the build has no code for it. */
+  public @Nullable ReleaseId idAt(int version) {
+    if (version >= build.firstVersion) {
+      return build.id;
+    }
+    return build.previous == null || version < build.previous.firstVersion
+        ? null
+        : build.previous.id;
+  }
+
+  /** The release that has this machine's class. */
+  public static ReleaseId idOf(Class<?> machine) {
+    return RunningBuild.of(machine).id;
   }
 
   private static @Nullable URL locationOf(Class<?> type) {
     CodeSource source = type.getProtectionDomain().getCodeSource();
     return source == null ? null : source.getLocation();
-  }
-
-  private static String hashOfJar(@Nullable URL location) throws IOException, URISyntaxException {
-    if (location == null) {
-      return "";
-    } else if (location.openConnection() instanceof JarURLConnection nested) {
-      nested.setUseCaches(false); // closing a shared jar would break its other readers
-      try (ZipFile jar = nested.getJarFile()) {
-        return ReleaseContent.of(jar, Objects.toString(nested.getEntryName(), "")).hash();
-      }
-    } else if (location.getProtocol().equals("file")
-        && Files.isRegularFile(Path.of(location.toURI()))) {
-      try (ZipFile jar = new ZipFile(Path.of(location.toURI()).toFile())) {
-        return ReleaseContent.of(jar, "").hash();
-      }
-    }
-    return "";
   }
 
   /** Whether this object is of a kept release. */
@@ -210,9 +139,10 @@ public final class KeptRelease {
 
   private boolean isOwn(Class<?> type) {
     String path = pathOf(type.getName());
-    return !ReleaseContent.isLibrary(path)
+    return !SharedCode.isShared(path)
+        && SharedCode.dependencyOf(path).isEmpty()
         && (isBesideMachine(type)
-            || path.startsWith(DeployedJar.domainOf(pathOf(machine.getName()))));
+            || path.startsWith(SharedCode.domainOf(pathOf(machine.getName()))));
   }
 
   private boolean isBesideMachine(Class<?> type) {
@@ -220,12 +150,13 @@ public final class KeptRelease {
     return location != null && location.toString().equals(String.valueOf(locationOf(machine)));
   }
 
-  /** A new machine of the previous release; null if there is none. */
-  public @Nullable Object newMachine() {
-    KeptLoader loader = previous;
-    if (loader == null) {
-      return null;
-    }
+  /**
+   * A new machine of the previous release, which must {@link #hasPrevious exist}.
+   *
+   * @param directory where its jars are unpacked; null for a temporary one
+   */
+  public Object newMachine(@Nullable Path directory) throws IOException {
+    KeptLoader loader = build.loader(directory);
     Class<?> kept = machine;
     while (kept != null && !loader.has(kept.getName())) {
       kept = kept.getSuperclass();

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * an unchanged <i>copy</i> of the release before it, which may hold a copy of its own. Which of
  * them runs an entry depends only on the group's application version, and nothing is stored.
  *
- * <p><b>Threads.</b> Changed only in the machines' constructors; then for any.
+ * <p><b>Threads.</b> Changed only before the machines are opened; then for any.
  *
  * @param <M> the type of the machines
  */
@@ -20,7 +20,7 @@ public final class Release<M> {
   private final M machine;
   private M owner;
   private int firstVersion = 1;
-  private @Nullable Release<M> copy;
+  private volatile @Nullable Release<M> copy;
 
   public Release(M machine) {
     this.machine = machine;
@@ -70,6 +70,11 @@ public final class Release<M> {
               .formatted(earlier.machine.getClass().getName()));
     }
     firstVersion = version;
+    attach(earlier);
+  }
+
+  /** Sets {@link #copy}, before the machine is opened. */
+  public void attach(@Nullable Release<M> earlier) {
     copy = earlier;
     chain().forEach(each -> each.owner = owner);
   }

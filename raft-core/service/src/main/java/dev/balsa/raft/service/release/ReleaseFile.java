@@ -3,15 +3,21 @@ package dev.balsa.raft.service.release;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.balsa.raft.release.ReleaseId;
+import dev.balsa.raft.release.WrongBuildException;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The resource that holds the previous release. docs/6-internals/checkpoints.md has its format.
@@ -22,97 +28,179 @@ public final class ReleaseFile {
   /** Not .jar or .zip, which many projects make Git ignore. */
   public static final String NAME = "previous.release";
 
-  /** The files of the team's other jars. They are in META-INF, and so are not hashed. */
-  static final String MODULES = "META-INF/balsa-modules/";
+  /** It sorts last, so a file that is cut off lacks it. */
+  private static final String INDEX = "release.txt";
 
-  private static final String HEADER = "META-INF/balsa-kept-release.txt";
-  private static final Pattern HEADER_TEXT =
-      Pattern.compile("versions ([1-9]\\d{0,8}) to ([1-9]\\d{0,8})\nfiles (\\d{1,9})\n");
+  private static final String FORMAT = "balsa kept release 2";
 
-  final ReleaseContent content;
+  /** What the file has of one jar of the deployed class path. */
+  enum Role {
+    /** A copy of the machine's jar. */
+    MACHINE,
+    COPY,
+    /** Only its hash. The new release must have the same jar. */
+    PINNED,
+    /** As {@link #PINNED}, and it cannot be copied, because the constructor takes its types. */
+    ARGUMENT,
+    /** Only its name, because it is no part of the release. */
+    OTHER;
+
+    boolean isCopied() {
+      return this == MACHINE || this == COPY;
+    }
+  }
+
+  /**
+   * One jar of the deployed class path.
+   *
+   * @param hash empty unless the jar is pinned
+   * @param anchor the path of one of its files, or empty
+   */
+  record Entry(Role role, String name, String hash, String anchor) {}
 
   /** The version after that of its own previous release; 1 if it had none. */
   final int firstVersion;
 
   final int version;
+  final ReleaseId id;
 
-  /**
-   * What {@link #keep} has written.
-   *
-   * @param isCarried whether it is the release that the jar carries, and not the jar's own
-   * @param modules the names of the team's other jars that were kept with it
-   */
-  public record Kept(String hash, boolean isCarried, List<String> modules) {}
+  /** The paths of its machines' class files. For a file of preview 14, those of all its classes. */
+  final List<String> machines;
 
-  private ReleaseFile(ReleaseContent content, int firstVersion, int version) {
-    this.content = content;
-    this.firstVersion = firstVersion;
-    this.version = version;
+  /** In the order of the class path. */
+  final List<Entry> entries;
+
+  private final byte[] bytes;
+
+  private ReleaseFile(byte[] bytes) throws IOException {
+    this.bytes = bytes;
+    NavigableMap<String, byte[]> files = Zips.read(new ByteArrayInputStream(bytes));
+    byte[] header = files.remove(FirstFormat.HEADER);
+    if (header != null) {
+      Matcher parts = FirstFormat.HEADER_TEXT.matcher(new String(header, UTF_8));
+      // A zip that is cut off between two files reads without an error.
+      if (!parts.matches() || Integer.parseInt(parts.group(3)) != files.size()) {
+        throw new IOException("files are missing");
+      }
+      firstVersion = Integer.parseInt(parts.group(1));
+      version = Integer.parseInt(parts.group(2));
+      id = ReleaseId.parse(FirstFormat.hashOf(files));
+      machines = FirstFormat.asOneJar(files).keySet().stream().filter(Jar::isClass).toList();
+      entries = List.of(new Entry(Role.MACHINE, "release", "", ""));
+      return;
+    }
+    List<String> lines = new String(files.getOrDefault(INDEX, new byte[0]), UTF_8).lines().toList();
+    if (lines.size() < 6 || !lines.get(0).equals(FORMAT)) {
+      throw new IOException("it has no index of this format");
+    }
+    firstVersion = Integer.parseInt(lines.get(1));
+    version = Integer.parseInt(lines.get(2));
+    id = ReleaseId.parse(lines.get(3));
+    machines = List.of(lines.get(4).split("\t", -1));
+    entries =
+        lines.subList(5, lines.size()).stream()
+            .map(line -> line.split("\t", 4))
+            .map(parts -> new Entry(Role.valueOf(parts[0]), parts[1], parts[2], parts[3]))
+            .toList();
   }
 
-  /** {@link #keep} for scripts without the admin tool: {@code VERSION JAR [FOLDER]}. */
+  /** {@link DeployedBuild#keep} without the admin tool: {@code VERSION CLASS_PATH [FOLDER]}. */
   public static void main(String[] arguments) throws IOException {
     Path target = Path.of(arguments.length > 2 ? arguments[2] : "src/main/resources", NAME);
-    System.out.println(keep(Integer.parseInt(arguments[0]), Path.of(arguments[1]), target).hash());
+    try (DeployedBuild build = DeployedBuild.open(arguments[1])) {
+      System.out.println(build.keep(Integer.parseInt(arguments[0]), List.of(), target).hash());
+    }
   }
 
-  static ReleaseFile read(InputStream in) throws IOException {
-    String remedy =
-        NAME
-            + " is corrupt; exclude it from resource filtering and from Git's conversion of line endings, or run 'balsa-admin keep-release' again";
-    ReleaseContent content;
+  static ReleaseFile read(byte[] bytes) throws WrongBuildException {
     try {
-      content = ReleaseContent.of(in);
-    } catch (IOException | IllegalArgumentException e) {
-      throw new IOException(remedy, e);
+      return new ReleaseFile(bytes);
+    } catch (IOException | IllegalArgumentException | IndexOutOfBoundsException e) {
+      throw new WrongBuildException(
+          NAME
+              + " is corrupt; exclude it from resource filtering and from Git's conversion of line endings, or run 'balsa-admin keep-release' again",
+          e);
     }
-    byte[] header = content.files.remove(HEADER);
-    Matcher parts = HEADER_TEXT.matcher(header == null ? "" : new String(header, UTF_8));
-    // A zip that is cut off between two files reads without an error.
-    if (!parts.matches() || Integer.parseInt(parts.group(3)) != content.files.size()) {
-      throw new IOException(remedy);
-    }
-    return new ReleaseFile(
-        content, Integer.parseInt(parts.group(1)), Integer.parseInt(parts.group(2)));
   }
 
   /**
-   * Stores the release that a deployed jar runs at this application version. That is the one that
-   * it carries, if the group has not been raised to the jar's own.
-   *
-   * @param target replaced atomically; unchanged after a failure
-   * @throws IllegalArgumentException if the jar has no machine, or no code for this version
+   * The kept release of the machines with these class files; null if they have none. The class path
+   * may also have the file of another service, whose API this one uses.
    */
-  public static Kept keep(int version, Path jar, Path target) throws IOException {
-    if (version < 1 || version > 999_999_999) {
-      throw new IllegalArgumentException(
-          "the version must be from 1 to 999999999, but is %s; 'balsa-admin groups' shows it"
-              .formatted(version));
+  static @Nullable ReleaseFile find(ClassPath classPath, Jar own, List<String> machines)
+      throws IOException {
+    if (own.has(NAME)) {
+      return read(own.read(NAME));
     }
-    DeployedJar deployed = new DeployedJar(jar);
-    ReleaseFile previous = deployed.carried;
-    if (previous != null && version < previous.version) {
-      throw new IllegalArgumentException(
-          "%s carries the release of version %s, and so has no code for version %s; pass the jar that is deployed, and the version that 'balsa-admin groups' shows"
-              .formatted(jar, previous.version, version));
+    for (Jar jar : classPath.having(NAME)) {
+      ReleaseFile file = read(jar.read(NAME));
+      if (machines.stream().anyMatch(file.machines::contains)) {
+        return file;
+      }
     }
-    if (previous != null && version == previous.version) {
-      previous.writeTo(target);
-      return new Kept(previous.content.hash(), true, List.of());
-    }
-    deployed.requireModules();
-    new ReleaseFile(deployed.content, previous == null ? 1 : previous.version + 1, version)
-        .writeTo(target);
-    return new Kept(deployed.content.hash(), false, List.copyOf(deployed.modules));
+    return null;
   }
 
-  private void writeTo(Path target) throws IOException {
-    String header =
-        "versions " + firstVersion + " to " + version + "\nfiles " + content.files.size() + "\n";
-    content.put(HEADER, header.getBytes(UTF_8));
+  /** Copies and pins the jars of a release, which runs these application versions. */
+  static ReleaseFile of(Reach release, JarChoice choice, int firstVersion, int version)
+      throws IOException {
+    List<String> lines =
+        new ArrayList<>(
+            List.of(
+                FORMAT,
+                Integer.toString(firstVersion),
+                Integer.toString(version),
+                JarHash.idOf(release).toString(),
+                String.join("\t", release.machines)));
+    NavigableMap<String, byte[]> files = new TreeMap<>();
+    long left = Zips.MAX_BYTES - (1 << 20); // the rest is for the index
+    for (Jar jar : release.classPath.jars) {
+      Role role = choice.roleOf(jar);
+      boolean isPinned = role != Role.OTHER && !role.isCopied();
+      String anchor = role == Role.OTHER ? "" : release.jars.getOrDefault(jar, Reach.anchorOf(jar));
+      String hash = isPinned ? JarHash.of(jar, release) : "";
+      lines.add(String.join("\t", role.name(), jar.name, hash, anchor));
+      if (role.isCopied()) {
+        byte[] copy = jar.copy();
+        left -= copy.length;
+        if (left < 0) {
+          throw new IllegalArgumentException(
+              "a kept release may have %s MiB, but has more with %s; move large files into a library"
+                  .formatted(Zips.MAX_BYTES >> 20, jar));
+        }
+        files.put(files.size() + ".jar", copy);
+      }
+    }
+    files.put(INDEX, (String.join("\n", lines) + "\n").getBytes(UTF_8));
+    return new ReleaseFile(Zips.write(files));
+  }
+
+  boolean isFirstFormat() {
+    return id.jars().isEmpty();
+  }
+
+  /** The jars of the entries that are copied, in their order. */
+  List<byte[]> copies() throws IOException {
+    NavigableMap<String, byte[]> files = Zips.read(new ByteArrayInputStream(bytes));
+    if (files.remove(FirstFormat.HEADER) != null) {
+      return List.of(Zips.write(FirstFormat.asOneJar(files)));
+    }
+    List<byte[]> copies = new ArrayList<>();
+    for (int i = 0; i < files.size() - 1; i++) {
+      copies.add(Objects.requireNonNull(files.get(i + ".jar")));
+    }
+    return copies;
+  }
+
+  /** Replaces the target atomically, and leaves it unchanged after a failure. */
+  void writeTo(Path target) throws IOException {
+    replace(target, bytes);
+  }
+
+  static void replace(Path target, byte[] content) throws IOException {
     Path unfinished = target.resolveSibling(target.getFileName() + ".new");
     try {
-      Files.write(unfinished, content.toZip());
+      Files.write(unfinished, content);
       Files.move(unfinished, target, StandardCopyOption.ATOMIC_MOVE);
     } finally {
       Files.deleteIfExists(unfinished);

@@ -4,6 +4,7 @@ package dev.balsa.raft.service.release;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.ByteArrayOutputStream;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationTargetException;
@@ -88,7 +89,7 @@ public final class Builds implements AutoCloseable {
     this.directory = directory;
   }
 
-  /** Each source has one public type, and no package declaration. All tests share the result. */
+  /** Each source has one public type, by default in com.example. All tests share the result. */
   public Build compile(String... sources) {
     return COMPILED.computeIfAbsent(List.of(sources), this::compileAgain);
   }
@@ -103,7 +104,8 @@ public final class Builds implements AutoCloseable {
       for (String source : sources) {
         String name = TYPE.matcher(source).results().findFirst().orElseThrow().group(1);
         Path file = folder.resolve(name + ".java");
-        arguments.add(Files.writeString(file, "package com.example; " + source).toString());
+        String text = source.startsWith("package ") ? source : "package com.example; " + source;
+        arguments.add(Files.writeString(file, text).toString());
       }
       ByteArrayOutputStream errors = new ByteArrayOutputStream();
       String[] all = arguments.toArray(String[]::new);
@@ -111,9 +113,10 @@ public final class Builds implements AutoCloseable {
         throw new AssertionError(errors.toString(UTF_8));
       }
       Build build = Build.EMPTY;
-      try (Stream<Path> files = Files.list(classes.resolve("com/example"))) {
-        for (Path file : files.toList()) {
-          build = build.with("com/example/" + file.getFileName(), Files.readAllBytes(file));
+      try (Stream<Path> files = Files.walk(classes)) {
+        for (Path file : files.filter(Files::isRegularFile).toList()) {
+          String path = classes.relativize(file).toString().replace(File.separatorChar, '/');
+          build = build.with(path, Files.readAllBytes(file));
         }
       }
       return build;
@@ -128,6 +131,11 @@ public final class Builds implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /** A jar with this file name, in a folder of its own. */
+  public Path jar(String name, Build build) throws IOException {
+    return Files.write(Files.createTempDirectory(directory, "lib").resolve(name), build.zip());
   }
 
   public Path folder(Build build) throws IOException {
@@ -145,9 +153,13 @@ public final class Builds implements AutoCloseable {
   }
 
   public Build kept(int version, Path deployed) {
-    try {
+    return kept(version, deployed.toString());
+  }
+
+  public Build kept(int version, String classPath, String... copy) {
+    try (DeployedBuild build = DeployedBuild.open(classPath)) {
       Path target = directory.resolve(ReleaseFile.NAME);
-      var unused = ReleaseFile.keep(version, deployed, target);
+      var unused = build.keep(version, List.of(copy), target);
       return Build.EMPTY.with(ReleaseFile.NAME, Files.readAllBytes(target));
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.diagnosis;
+
+import dev.balsa.raft.release.ReleaseId;
+import org.jspecify.annotations.NullMarked;
+
+/** The release that a replica runs, and its application version. Immutable. */
+@NullMarked
+record RunningRelease(int version, ReleaseId id) {
+  /** Of a replica that reports none. */
+  static final RunningRelease NONE = new RunningRelease(0, ReleaseId.UNKNOWN);
+
+  static RunningRelease of(ReplicaReport replica) {
+    String[] parts = replica.findings().getOrDefault(BuildRules.RELEASE, "").split(" ", 2);
+    return parts.length == 2 && parts[0].matches("\\d{1,9}")
+        ? new RunningRelease(Integer.parseInt(parts[0]), ReleaseId.parse(parts[1]))
+        : NONE;
+  }
+
+  boolean fits(RunningRelease other) {
+    return version == other.version && id.fits(other.id);
+  }
+
+  /** A replica that lags may be at an earlier version. */
+  boolean differsFrom(RunningRelease other) {
+    return version == other.version && !id.fits(other.id);
+  }
+}
