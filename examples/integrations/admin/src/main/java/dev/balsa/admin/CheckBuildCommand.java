@@ -13,6 +13,7 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.NullMarked;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 
@@ -32,14 +33,20 @@ final class CheckBuildCommand implements Callable<Integer> {
       description = "The jar to deploy, or its class path, such as 'app.jar:lib/*'.")
   List<String> jars;
 
+  @Option(
+      names = "--machine",
+      paramLabel = "CLASS",
+      description = "The machine, if several modules have one; by default the first.")
+  String machine = "";
+
   @Override
   public Integer call() throws InterruptedException {
     String jar = String.join(File.pathSeparator, jars);
-    try (DeployedBuild build = DeployedBuild.open(jar)) {
-      Map<Map.Entry<Integer, ReleaseId>, Long> running = runningReleases();
-      for (Map.Entry<Map.Entry<Integer, ReleaseId>, Long> each : running.entrySet()) {
+    try (DeployedBuild build = DeployedBuild.open(jar, machine)) {
+      Map<Map.Entry<Integer, String>, Long> running = runningReleases();
+      for (Map.Entry<Map.Entry<Integer, String>, Long> each : running.entrySet()) {
         try {
-          build.requireFit(each.getKey().getKey(), each.getKey().getValue());
+          build.requireFit(each.getKey().getKey(), ReleaseId.parse(each.getKey().getValue()));
         } catch (WrongBuildException e) {
           throw new AdminException(
               "host %s would refuse %s: %s".formatted(each.getValue(), jar, e.getMessage()));
@@ -57,8 +64,8 @@ final class CheckBuildCommand implements Callable<Integer> {
   }
 
   /** Each application version and release, with the first host that runs it. */
-  private Map<Map.Entry<Integer, ReleaseId>, Long> runningReleases() throws InterruptedException {
-    Map<Map.Entry<Integer, ReleaseId>, Long> running = new LinkedHashMap<>();
+  private Map<Map.Entry<Integer, String>, Long> runningReleases() throws InterruptedException {
+    Map<Map.Entry<Integer, String>, Long> running = new LinkedHashMap<>();
     tool.connectToRead(group.id)
         .survey()
         .answered

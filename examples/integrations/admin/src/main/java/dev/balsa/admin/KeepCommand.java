@@ -47,6 +47,12 @@ final class KeepCommand implements Runnable {
       description = "The resources of the machine's module; src/main/resources by default.")
   Path folder = Path.of("src/main/resources");
 
+  @Option(
+      names = "--machine",
+      paramLabel = "CLASS",
+      description = "The machine, if several modules have one; by default the first.")
+  String machine = "";
+
   @Override
   public void run() {
     // In another folder, the file would be written where no build finds it.
@@ -58,7 +64,7 @@ final class KeepCommand implements Runnable {
     Path target = folder.resolve(ReleaseFile.NAME);
     String jar = String.join(File.pathSeparator, jars);
     DeployedBuild.Kept kept;
-    try (DeployedBuild build = DeployedBuild.open(jar)) {
+    try (DeployedBuild build = DeployedBuild.open(jar, machine)) {
       kept = build.keep(version, copy, target);
     } catch (IOException e) {
       throw new AdminException("cannot keep %s as %s: %s".formatted(jar, target, e));

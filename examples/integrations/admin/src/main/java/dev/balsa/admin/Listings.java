@@ -2,6 +2,7 @@
 package dev.balsa.admin;
 
 import dev.balsa.raft.diagnosis.Problem;
+import dev.balsa.raft.release.ReleaseId;
 import dev.balsa.remote.proto.GroupReport;
 import dev.balsa.remote.proto.HostReport;
 import dev.balsa.remote.proto.MemberReport;
@@ -63,7 +64,7 @@ final class Listings {
               .map(
                   own ->
                       own.runningReleases(0).stream()
-                          .map(each -> each.getValue().hash())
+                          .map(each -> ReleaseId.parse(each.getValue()).hash())
                           .distinct()
                           .collect(Collectors.joining(",")))
               .orElse(null),

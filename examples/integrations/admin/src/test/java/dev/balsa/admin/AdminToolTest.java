@@ -490,9 +490,9 @@ class AdminToolTest {
     fails(1, "replace 2", "not confirmed");
     fails(1, "replace 9 --yes", "host 9 is unknown");
     run(0, "replace 2 --yes");
+    await(() -> odd.node.oddMembers().isEmpty()); // it checks its new state by itself
     assertThat(odd.node.read(() -> odd.machine.total).get()).isEqualTo(5);
     assertThat(column("check", "outcome")).containsExactly("EQUAL", "EQUAL", "EQUAL");
-    await(() -> odd.node.oddMembers().isEmpty());
   }
 
   @Test

@@ -145,12 +145,17 @@ final class ClassFile {
     return names;
   }
 
-  /** The classes of its constructors' parameters. */
+  /** The classes of its constructors' parameters, and of their type arguments. */
   List<String> parameterClasses() {
     List<String> names = new ArrayList<>();
     for (int name : memberNames) {
       if (textAt(name).equals("<init>")) {
         addClassesIn(textAt(name + 2), names);
+        List<Integer> own = new ArrayList<>();
+        var unused = readAttributes(name + 4, own);
+        own.stream()
+            .filter(at -> textAt(at).equals("Signature"))
+            .forEach(at -> addClassesIn(textAt(at + 6), names));
       }
     }
     return names;

@@ -46,12 +46,13 @@ public final class DeployedBuild implements Closeable {
       List<String> pinned,
       boolean endsRollback) {}
 
-  private DeployedBuild(String name, Path scratch, OpenJars open) throws IOException {
+  private DeployedBuild(String name, String machine, Path scratch, OpenJars open)
+      throws IOException {
     this.name = name;
     this.scratch = scratch;
     this.open = open;
     open.addAllOf(name, scratch);
-    release = findRelease(new ClassPath(open.jars));
+    release = findRelease(new ClassPath(open.jars), machine);
     carried = ReleaseFile.find(release.classPath, release.own, release.machines);
   }
 
@@ -59,13 +60,14 @@ public final class DeployedBuild implements Closeable {
    * Finds the release of the first jar that has a machine.
    *
    * @param classPath a jar or war, or several jars as {@code java -cp} takes them
-   * @throws IllegalArgumentException if no jar has a machine
+   * @param machine the name of that machine's class, with or without its package; empty for any
+   * @throws IllegalArgumentException if no jar has such a machine
    */
-  public static DeployedBuild open(String classPath) throws IOException {
+  public static DeployedBuild open(String classPath, String machine) throws IOException {
     Path scratch = Files.createTempDirectory("balsa-build");
     OpenJars open = new OpenJars();
     try {
-      return new DeployedBuild(classPath, scratch, open);
+      return new DeployedBuild(classPath, machine, scratch, open);
     } catch (IOException | RuntimeException e) {
       open.close();
       deleteTree(scratch);
@@ -73,16 +75,19 @@ public final class DeployedBuild implements Closeable {
     }
   }
 
-  private Reach findRelease(ClassPath classPath) throws IOException {
+  private Reach findRelease(ClassPath classPath, String machine) throws IOException {
+    String suffix = "/" + KeptRelease.pathOf(machine);
     for (Jar jar : classPath.jars) {
       List<String> machines = Reach.machinesIn(jar, classPath);
-      if (!machines.isEmpty()) {
+      if (machines.stream().anyMatch(path -> machine.isEmpty() || ("/" + path).endsWith(suffix))) {
         return new Reach(classPath, jar, machines);
       }
     }
     throw new IllegalArgumentException(
         name
-            + " has no JdbcMachine or RocksMachine; pass the jar that has the machine's class. If members run a class folder, first pack it into a jar, and deploy that");
+            + " has no JdbcMachine or RocksMachine"
+            + (machine.isEmpty() ? "" : " named " + machine)
+            + "; pass the jar that has the machine's class. If members run a class folder, first pack it into a jar, and deploy that");
   }
 
   /** A part that is left out would be neither kept nor hashed. */

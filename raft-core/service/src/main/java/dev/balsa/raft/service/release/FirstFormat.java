@@ -53,6 +53,8 @@ final class FirstFormat {
               "(config/)?application(-[^/]+)?\\.(properties|yml|yaml)",
               "(simplelogger|logback|log4j2)[^/]*\\.(properties|xml)"));
 
+  private static final Pattern COMMENT = Pattern.compile("(?m)^[#!].*\\R?");
+
   private FirstFormat() {}
 
   static String hashOf(ZipFile jar) throws IOException {
@@ -105,7 +107,7 @@ final class FirstFormat {
     if (!path.endsWith(".properties") && !path.startsWith("META-INF/services/")) {
       return file;
     }
-    String text = JarHash.COMMENT.matcher(new String(file, ISO_8859_1)).replaceAll("");
+    String text = COMMENT.matcher(new String(file, ISO_8859_1)).replaceAll("");
     if (path.endsWith(".properties")) {
       return text.getBytes(ISO_8859_1);
     }

@@ -108,7 +108,8 @@ final class JarChoice {
         ClassFile file = ClassFile.parse(jar.read(path));
         types.addAll(file == null ? List.of() : file.namedClasses());
       }
-      targets = new HashSet<>();
+      // Its own class loader would give it the new release's file.
+      targets = new HashSet<>(release.readersOfOwn.contains(jar) ? Set.of(release.own) : Set.of());
       for (String type : types) {
         List<Jar> owners = release.classPath.having(type + ".class");
         if (!owners.isEmpty() && !SharedCode.isOfJdk(type + ".class")) {

@@ -46,8 +46,8 @@ final class JarHash {
               "(git|build|build-info|version)\\.(properties|json|txt)|banner\\.txt",
               "(config/)?application(-[^/]+)?\\.(properties|yml|yaml)"));
 
-  /** Properties.store writes the time into one. */
-  static final Pattern COMMENT = Pattern.compile("(?m)^[#!].*\\R?");
+  /** Properties.store writes the time into one. A line after a backslash continues a value. */
+  private static final Pattern COMMENT = Pattern.compile("(?m)^(?<!\\\\\\n|\\\\\\r\\n)[#!].*\\R?");
 
   private JarHash() {}
 

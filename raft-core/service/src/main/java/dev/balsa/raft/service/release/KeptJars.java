@@ -51,6 +51,7 @@ final class KeptJars {
    */
   KeptJars(ReleaseFile file, Reach next, Path folder) throws IOException {
     Map<Entry, Optional<Jar>> pins = new LinkedHashMap<>();
+    Set<Jar> unshaded = new HashSet<>();
     hideNewJars(file, next);
     try (OpenJars open = new OpenJars()) {
       Iterator<byte[]> contents = file.copies().iterator();
@@ -73,6 +74,12 @@ final class KeptJars {
           jars = successorOf(entry, next).stream().toList();
           pins.put(entry, jars.stream().findFirst());
         }
+        for (Jar jar : next.classPath.jars) {
+          if (!entry.role().isCopied() && isUnshadedFormOf(entry, jar)) {
+            unshaded.add(jar);
+            ranks.put(jar.location, rank);
+          }
+        }
         for (Jar jar : jars) {
           ranks.put(jar.location, rank);
         }
@@ -82,7 +89,8 @@ final class KeptJars {
         all.addAll(next.classPath.jars);
         all.removeIf(jar -> rankOf(jar) == HIDDEN);
         all.sort(Comparator.comparingInt(this::rankOf));
-        verify(file, new Reach(new ClassPath(all), own.get(0), file.machines), next, pins);
+        verify(
+            file, new Reach(new ClassPath(all), own.get(0), file.machines), next, pins, unshaded);
       }
     }
   }
@@ -101,6 +109,13 @@ final class KeptJars {
         ranks.put(jar.location, LAST);
       }
     }
+  }
+
+  /** Unit tests have the original jars in place of a part of a shaded one, with other hashes. */
+  private static boolean isUnshadedFormOf(Entry part, Jar jar) {
+    return SharedCode.isDependency(part.name())
+        && !jar.name.equals(part.name())
+        && SharedCode.dependencyOf(Reach.anchorOf(jar)).equals(part.name());
   }
 
   private static boolean replacesCopy(Jar jar, ReleaseFile file) {
@@ -146,7 +161,8 @@ final class KeptJars {
   }
 
   /** Repeats the walk of the keep, on what the kept release would now see. */
-  private void verify(ReleaseFile file, Reach kept, Reach next, Map<Entry, Optional<Jar>> pins)
+  private void verify(
+      ReleaseFile file, Reach kept, Reach next, Map<Entry, Optional<Jar>> pins, Set<Jar> unshaded)
       throws IOException {
     List<String> same = new ArrayList<>(file.id.same());
     same.addAll(next.rules.same());
@@ -158,7 +174,10 @@ final class KeptJars {
       boolean fits =
           jar == null
               ? isDeclared && kept.missing.isEmpty()
-              : isDeclared || jar.isFolder() || JarHash.of(jar, kept).equals(pin.getKey().hash());
+              : isDeclared
+                  || jar.isFolder()
+                  || unshaded.contains(jar)
+                  || JarHash.of(jar, kept).equals(pin.getKey().hash());
       if (!fits) {
         changed.add(pin.getKey());
       }
@@ -169,7 +188,7 @@ final class KeptJars {
     // A jar that was added since, such as one with another provider, would change the results.
     for (Jar jar : kept.jars.keySet()) {
       boolean isKnown = copyRanks.contains(rankOf(jar)) || pins.containsValue(Optional.of(jar));
-      if (!isKnown && !ReleaseId.matches(same, jar.name)) {
+      if (!isKnown && !unshaded.contains(jar) && !ReleaseId.matches(same, jar.name)) {
         ranks.put(jar.location, HIDDEN);
       }
     }

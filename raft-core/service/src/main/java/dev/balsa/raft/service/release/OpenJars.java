@@ -49,7 +49,7 @@ final class OpenJars implements Closeable {
 
   final List<Jar> jars = new ArrayList<>();
 
-  /** What a manifest's Class-Path names, but is not there. */
+  /** What the first jar's Class-Path names, but is not there. */
   final List<String> missing = new ArrayList<>();
 
   /** Whether one of the jars has Balsa, without which the class path is not a member's. */
@@ -159,11 +159,15 @@ final class OpenJars implements Closeable {
     } catch (ZipException e) {
       return; // as the JVM does; builds put POM files on a class path
     }
+    boolean isFirst = files.isEmpty();
     addArchive(root, archive);
     for (String name : Jar.classPathOf(archive.getManifest())) {
       URL next = new URL(url, name);
       if (next.getProtocol().equals("file")) {
+        int known = missing.size();
         add(next);
+        // Libraries often name jars that no application has.
+        missing.subList(isFirst ? missing.size() : known, missing.size()).clear();
       }
     }
     if (scratch != null) {
@@ -179,7 +183,9 @@ final class OpenJars implements Closeable {
         try (InputStream in = archive.getInputStream(entry)) {
           Files.copy(in, nested);
         }
-        add(nested.toUri().toURL());
+        // Spring Boot ignores the Class-Path of a nested jar.
+        String root = rootOf("jar:" + nested.toUri() + "!/", "");
+        addArchive(root, new JarFile(nested.toFile(), /* verify= */ false));
       }
     }
   }

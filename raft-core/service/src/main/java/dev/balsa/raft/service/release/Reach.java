@@ -55,6 +55,9 @@ final class Reach {
   /** The files that several jars have, with those jars. */
   final Map<String, List<Jar>> duplicates = new HashMap<>();
 
+  /** The libraries that name a class or resource of the machine's jar. */
+  final Set<Jar> readersOfOwn = new HashSet<>();
+
   final NamedFiles named = new NamedFiles();
 
   private final String domain;
@@ -176,9 +179,12 @@ final class Reach {
     for (String literal : file.literals()) {
       String name = NamedFiles.withoutScheme(literal);
       named.onLiteral(jar, name);
-      reachClass(name.replace('.', '/') + ".class");
-      reachResource(name);
-      reachResource(folder + name);
+      for (String target : List.of(name.replace('.', '/') + ".class", name, folder + name)) {
+        reachResource(target);
+        if (!jar.equals(own) && own.has(target) && (Jar.isClass(target) || named.has(target))) {
+          readersOfOwn.add(jar);
+        }
+      }
       if (texts.contains("java/util/ResourceBundle")) {
         reachResource(name.replace('.', '/') + ".properties");
       }
@@ -206,7 +212,9 @@ final class Reach {
   }
 
   private void reachResource(String path) throws IOException {
-    if (path.endsWith(".class")) {
+    if (path.isEmpty()) {
+      return; // each multi-release jar has this entry, as META-INF/versions/9/
+    } else if (path.endsWith(".class")) {
       reachClass(path);
     } else if (path.startsWith(SERVICES)) {
       reachProviders(path);
@@ -221,7 +229,8 @@ final class Reach {
 
   /** As for SQL files in another module. Library code has too many words that name a folder. */
   private void reachFolder(String path) {
-    boolean isCommon = path.equals("/") || path.equals("META-INF/") || path.equals(SERVICES);
+    boolean isCommon =
+        path.matches("(.*/)?\\.?/.*") || path.equals("META-INF/") || path.equals(SERVICES);
     if (!isCommon && seen.add(path) && classPath.mayHaveFolder(path)) {
       classPath.jars.stream()
           .filter(jar -> !jars.containsKey(jar) && jar.hasFileIn(path))

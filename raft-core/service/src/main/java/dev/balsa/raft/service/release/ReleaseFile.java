@@ -107,7 +107,7 @@ public final class ReleaseFile {
   /** {@link DeployedBuild#keep} without the admin tool: {@code VERSION CLASS_PATH [FOLDER]}. */
   public static void main(String[] arguments) throws IOException {
     Path target = Path.of(arguments.length > 2 ? arguments[2] : "src/main/resources", NAME);
-    try (DeployedBuild build = DeployedBuild.open(arguments[1])) {
+    try (DeployedBuild build = DeployedBuild.open(arguments[1], "")) {
       System.out.println(build.keep(Integer.parseInt(arguments[0]), List.of(), target).hash());
     }
   }

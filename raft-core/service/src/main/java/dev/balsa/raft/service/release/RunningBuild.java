@@ -56,7 +56,7 @@ final class RunningBuild {
     // Now, because a later deploy may overwrite the jars of the running process.
     try (OpenJars open = new OpenJars()) {
       Reach release = findRelease(open);
-      id = release == null ? ReleaseId.UNKNOWN : JarHash.idOf(release);
+      id = release == null || isUnderTest(release.own) ? ReleaseId.UNKNOWN : JarHash.idOf(release);
       previous =
           release == null ? null : ReleaseFile.find(release.classPath, release.own, classFiles());
     }
@@ -65,6 +65,15 @@ final class RunningBuild {
 
   static RunningBuild of(Class<?> machine) {
     return BUILDS.get(machine);
+  }
+
+  /** A test may start real members, which must not refuse the build tool's class folder. */
+  private boolean isUnderTest(Jar own) {
+    return own.isFolder()
+        && own.location.matches(
+            ".*/(target/(test-)?classes|build/classes|out/production|bin/main)/.*")
+        && Stream.of("org/junit/jupiter/api/Test", "org/junit/Test", "org/testng/TestNG")
+            .anyMatch(type -> machine.getClassLoader().getResource(type + ".class") != null);
   }
 
   /** A test's subclass, or a library's proxy, runs the kept release of its superclass. */

@@ -99,6 +99,11 @@ final class SharedCode {
     return end < 0 ? "" : base.substring(0, end).replace('/', '.');
   }
 
+  /** Whether {@link #dependencyOf} returns this name for some files. */
+  static boolean isDependency(String name) {
+    return dependencyOf(name.replace('.', '/') + "/").equals(name);
+  }
+
   /** The path under which a multi-release jar serves this entry. */
   static String withoutVersion(String path) {
     return path.startsWith(VERSIONS)

@@ -107,6 +107,14 @@ class LibrariesTest {
   }
 
   @Test
+  void anEmptyLiteralNamesNoFileOfAMultiReleaseJar() throws IOException {
+    Build build = shop("String none() { return \"\"; }");
+    Path other = builds.jar("other.jar", Build.EMPTY.with("META-INF/versions/9/a.txt", "a"));
+    assertThat(id(build, smallRates("a"), round("up"), other))
+        .isEqualTo(id(build, smallRates("a"), round("up")));
+  }
+
+  @Test
   void oneLineMakesAllUpdatesOfALibraryRestarts() throws IOException {
     ReleaseId deployed = id(shop, smallRates("a"), round("up"));
     assertThat(id(shop, smallRates("b"), round("up")).adviceOnLibraries(deployed))
@@ -245,12 +253,48 @@ class LibrariesTest {
   }
 
   private static String check(String classPath, ReleaseId running) throws IOException {
-    try (DeployedBuild build = DeployedBuild.open(classPath)) {
+    try (DeployedBuild build = DeployedBuild.open(classPath, "")) {
       build.requireFit(1, running);
       return build.isNewReleaseAt(1) ? "new" : "restart";
     } catch (WrongBuildException e) {
       return e.getMessage();
     }
+  }
+
+  @Test
+  void aLargeLibraryThatReadsTheMachinesFileIsCopied() throws IOException {
+    String source =
+        "package org.rates; public class Rates { public static String fee() { return new java.util.Scanner(Rates.class.getResourceAsStream(\"/fee.txt\")).next(); } }";
+    Path rates = builds.jar("rates.jar", builds.compile(source).with("table", new byte[2 << 20]));
+    Build kept = builds.kept(1, classPath(shop.with("fee.txt", "old"), rates));
+    assertThat(runKept(shop.with("fee.txt", "new").plus(kept), rates)).isEqualTo("old");
+  }
+
+  @Test
+  void theLibraryOfATypeArgumentIsPinned() throws IOException {
+    Build takes = shop("Shop() {} Shop(java.util.List<org.rates.Rates> all) {}");
+    Build next = takes.plus(builds.kept(1, classPath(takes, smallRates("a"), round("up"))));
+    assertThatThrownBy(() -> runKept(next, smallRates("b"), round("up")))
+        .hasMessageContaining("cannot be copied");
+  }
+
+  @Test
+  void aPartOfAShadedJarFitsItsOriginalJarInATest() throws IOException {
+    Build all =
+        builds.compile(
+            "public class Shop { void runPreviousRelease() {} public String toString() { return io.netty.Ids.next(); } }",
+            "package io.netty; public class Ids { public static String next() { return \"1\"; } }");
+    Build shaded = all.with(SharedCode.BALSA, "1").with("io/netty/large", new byte[2 << 20]);
+    Build next = all.only("com/").plus(builds.kept(1, shaded));
+    assertThat(runKept(next, builds.jar("netty-common.jar", all.only("io/")))).isEqualTo("1");
+  }
+
+  @Test
+  void aDotNamesNoFolderAndAContinuedValueIsNoComment() throws IOException {
+    Path settings = builds.folder(Build.EMPTY.with("logback.xml", ""));
+    assertThat(id(shop("String dot() { return \".\"; }"), settings).hasFolder()).isFalse();
+    assertThat(id(shop.with("a.properties", "color=\\\n#f00")).hash())
+        .isNotEqualTo(id(shop.with("a.properties", "color=\\\n#0f0")).hash());
   }
 
   @Test

@@ -62,7 +62,7 @@ class ReleaseFileTest {
   }
 
   private Kept keep(int version, String classPath, String... copy) throws IOException {
-    try (DeployedBuild build = DeployedBuild.open(classPath)) {
+    try (DeployedBuild build = DeployedBuild.open(classPath, "")) {
       return build.keep(version, List.of(copy), directory.resolve("kept"));
     }
   }
