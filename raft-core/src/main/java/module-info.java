@@ -40,7 +40,8 @@ module dev.balsa.raft {
       dev.balsa.remote,
       dev.balsa.server;
   exports dev.balsa.raft.release to
-      dev.balsa.server;
+      dev.balsa.server,
+      dev.balsa.spring;
   exports dev.balsa.raft.service.release to
       dev.balsa.jdbc,
       dev.balsa.raft.simulator,

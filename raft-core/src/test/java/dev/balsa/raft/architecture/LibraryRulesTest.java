@@ -30,8 +30,7 @@ import javax.net.ssl.TrustManager;
 class LibraryRulesTest {
   private static final String ROOT = "dev.balsa.raft";
 
-  @ArchTest
-  static final ArchRule spi = mayUseOnly(".spi..", "", ".message..", ".model..", ".release..");
+  @ArchTest static final ArchRule spi = mayUseOnly(".spi..", "", ".message..", ".model..");
 
   @ArchTest
   static final ArchRule backup =

@@ -24,8 +24,8 @@ enum ServiceSet {
       """),
   TABLE(
       """
-      ExpiryTimer Fingerprint Holdings Operation RecentRows SessionLimits SessionRows SessionTable
-      TickBudget
+      ExpiryTimer FactSet Fingerprint Holdings Operation RecentRows SessionLimits SessionRows
+      SessionTable TickBudget
       """),
   CLIENT(
       """

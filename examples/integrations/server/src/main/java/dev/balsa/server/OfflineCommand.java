@@ -37,7 +37,7 @@ final class OfflineCommand {
       To list a stopped member's commands, and to back up the state without some, or just before one:
         history --data-dir=DIR [--from=INDEX] [--to=INDEX] [--backup=FILE_OR_DIR] [--json]
         rewind --data-dir=DIR --backup=FILE_OR_DIR --without=INDEX,... --output=FILE
-               [--before=INDEX] [--accept-rejections]
+               [--before=INDEX] [--accept-rejections] [--accept-changes]
         rewind --data-dir=DIR --backup=FILE_OR_DIR --before=INDEX --output=FILE
       """;
 
@@ -46,7 +46,13 @@ final class OfflineCommand {
           "history",
           Set.of("--from", "--to", "--backup", "--json"),
           "rewind",
-          Set.of("--backup", "--before", "--output", "--without", "--accept-rejections"));
+          Set.of(
+              "--backup",
+              "--before",
+              "--output",
+              "--without",
+              "--accept-rejections",
+              "--accept-changes"));
 
   private final String verb;
   private final Map<String, String> options = new HashMap<>();
@@ -128,6 +134,7 @@ final class OfflineCommand {
       throws IOException {
     require(options.containsKey("--before"), "--before or --without", "needs a value");
     require(!isOn("--accept-rejections"), "--accept-rejections", "needs --without");
+    require(!isOn("--accept-changes"), "--accept-changes", "needs --without");
     long before = index("--before");
     Path output = Path.of(value("--output"));
     member.rewind(machine, Path.of(value("--backup")), before, output);
@@ -144,7 +151,8 @@ final class OfflineCommand {
         options.containsKey("--before") ? OptionalLong.of(index("--before")) : OptionalLong.empty();
     boolean accepts = isOn("--accept-rejections");
     UndoOptions undo =
-        SettingException.naming("--without", () -> new UndoOptions(indexes, end, accepts));
+        SettingException.naming(
+            "--without", () -> new UndoOptions(indexes, end, accepts, isOn("--accept-changes")));
     Path output = Path.of(value("--output"));
     UndoResult result = member.rewind(machine, Path.of(value("--backup")), undo, output);
     out.println(

@@ -112,7 +112,14 @@ class OfflineCommandTest extends Servers {
 
     Path both = directory.resolve("both.tar");
     assertThat(
-            run("rewind", backup, "--without", "" + bad, "--without=" + good, "--output=" + both))
+            run(
+                "rewind",
+                backup,
+                "--without",
+                "" + bad,
+                "--without=" + good,
+                "--accept-changes",
+                "--output=" + both))
         .isZero();
     assertThat(out.toString(UTF_8))
         .contains("without " + List.of(good, bad), "java.lang.Long: 1 with another result, 0 now");
@@ -123,7 +130,8 @@ class OfflineCommandTest extends Servers {
     Path output = directory.resolve("rewound.tar.gz");
     StoppedMember member = StoppedMember.in(copy);
     member.history(new Total(), backups, 0, Long.MAX_VALUE, System.out::println);
-    UndoResult result = member.rewind(new Total(), backups, UndoOptions.without(bad), output);
+    UndoOptions options = UndoOptions.without(bad).acceptChanges();
+    UndoResult result = member.rewind(new Total(), backups, options, output);
     result.changes().forEach(System.out::println);
     var restored = startReady("--restore-from=" + output, "--cluster-token=restore-1");
     assertThatThrownBy(() -> restored.group().proposeOnce("bad", -100L).get())

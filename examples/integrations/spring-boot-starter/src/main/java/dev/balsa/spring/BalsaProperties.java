@@ -263,6 +263,7 @@ record BalsaProperties(
    *     group may skip by itself in any minute; 0 to halt instead.
    * @param acceptRelease Hash of a build to run in place of the group's, as a refused start has
    *     printed it.
+   * @param refuseWhenOdd Whether a member takes no calls while a state check names it as odd.
    */
   record Node(
       @DefaultValue("100ms") Duration tick,
@@ -291,7 +292,8 @@ record BalsaProperties(
       @DefaultValue("0") long maxQueryRows,
       @DefaultValue("5m") Duration maxReportTime,
       @DefaultValue("0") int automaticSkipsPerMinute,
-      @Nullable String acceptRelease) {}
+      @Nullable String acceptRelease,
+      @Nullable Boolean refuseWhenOdd) {}
 
   /**
    * The write-ahead log.

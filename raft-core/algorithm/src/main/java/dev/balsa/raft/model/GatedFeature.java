@@ -112,6 +112,21 @@ public enum GatedFeature {
   /** A raise of the application version compares all jars of the members' releases. */
   RELEASES_HAVE_ALL_JARS(9),
 
+  /** The log records what results depend on: the release, the SQL engine and the time zone. */
+  RECORDED_FACTS(9),
+
+  /** An odd member refuses calls also in a SQL group outside strict mode. */
+  ODD_LENIENT_SQL_REFUSES(9),
+
+  /** A command that SQLite would make store a decimal as the text of another is rejected. */
+  SQL_EXACT_DECIMAL_TEXT(9),
+
+  /** A record mapper in a command needs the column of a component whose version is in use. */
+  SQL_SINCE_COLUMNS_REQUIRED(9),
+
+  /** JPA's pooled ids, and JDBI on a lazy proxy or in a kept transaction, fail their command. */
+  SQL_DOUBTFUL_CONNECTIONS_REFUSED(9),
+
   /** A remote port with TLS binds each new session to its client's certificate by default. */
   BOUND_SESSIONS(9);
 

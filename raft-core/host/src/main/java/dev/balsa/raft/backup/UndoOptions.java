@@ -14,9 +14,11 @@ import org.jspecify.annotations.NullMarked;
  * @param end the index of the first entry that is not replayed; empty for the whole log
  * @param acceptsRejections whether a backup is written although a later command that had succeeded
  *     is now rejected
+ * @param acceptsChanges whether it is written although a later command has another result now
  */
 @NullMarked
-public record UndoOptions(List<Long> indexes, OptionalLong end, boolean acceptsRejections) {
+public record UndoOptions(
+    List<Long> indexes, OptionalLong end, boolean acceptsRejections, boolean acceptsChanges) {
   /**
    * Sorts the indexes.
    *
@@ -36,18 +38,27 @@ public record UndoOptions(List<Long> indexes, OptionalLong end, boolean acceptsR
     }
   }
 
-  /** Removes the commands at these indexes, replays the whole log, and accepts no rejection. */
+  /** Removes the commands at these indexes, replays the whole log, and accepts no other outcome. */
   public static UndoOptions without(long... indexes) {
-    return new UndoOptions(LongStream.of(indexes).boxed().toList(), OptionalLong.empty(), false);
+    return new UndoOptions(
+        LongStream.of(indexes).boxed().toList(), OptionalLong.empty(), false, false);
   }
 
   /** The same, but all commands from this index on are lost too. */
   public UndoOptions before(long index) {
-    return new UndoOptions(indexes, OptionalLong.of(index), acceptsRejections);
+    return new UndoOptions(indexes, OptionalLong.of(index), acceptsRejections, acceptsChanges);
   }
 
   /** The same, but later commands may be rejected, although their callers saw them succeed. */
   public UndoOptions acceptRejections() {
-    return new UndoOptions(indexes, end, true);
+    return new UndoOptions(indexes, end, true, acceptsChanges);
+  }
+
+  /**
+   * The same, but later commands may have other results than their callers got. If a result is an
+   * id, a command that names it then acts on another row.
+   */
+  public UndoOptions acceptChanges() {
+    return new UndoOptions(indexes, end, acceptsRejections, true);
   }
 }

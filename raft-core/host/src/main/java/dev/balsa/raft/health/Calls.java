@@ -26,6 +26,9 @@ public interface Calls extends ContextCarrier {
   /** A read that is not counted: Balsa's own, or one that the remote port counts itself. */
   interface Uncounted<T extends @Nullable Object> extends Supplier<T> {}
 
+  /** A report that shows the operator a replica's rows, also those of an odd one. */
+  interface ForOperator<T extends @Nullable Object> extends Uncounted<T> {}
+
   /** A read whose own class says nothing, because it only passes on a user's query. */
   interface Wrapper {
     Class<?> queryType();

@@ -2,8 +2,6 @@
 package dev.balsa.raft.health;
 
 import dev.balsa.raft.spi.MachineContext;
-import java.util.Map;
-import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.NullMarked;
 
 /** What only a database knows of itself. Safe for any thread. */
@@ -21,8 +19,28 @@ public final class DatabaseNotes {
   /** Its SQL engine and version, such as "SQLite 3.53.4"; empty without one. */
   public volatile String engine = "";
 
-  /** Mistakes in the machine that the simulator should report: the advice for each one's name. */
-  public final Map<String, String> warnings = new ConcurrentSkipListMap<>();
+  /** Whether its schema may be in use elsewhere already, and then cannot be corrected. */
+  public enum Origin {
+    /** It has been opened before. */
+    STORED,
+    NEW_SERVICE,
+    /** It is new, in a test or in development. */
+    NEW_TRIAL,
+    /** It is new, beside older groups or members. */
+    NEW_REPLICA
+  }
+
+  /** Set before it is opened. */
+  public volatile Origin origin = Origin.STORED;
+
+  /** How its SQL engine converts values; empty without one. All members must have the same. */
+  public volatile String conversions = "";
+
+  /** Whether its rows can depend on the JVM's time zone. */
+  public volatile boolean usesTimeZone;
+
+  /** Whether its rows can depend on the first day of the week in the JVM's locale. */
+  public volatile boolean usesWeek;
 
   /** The host's {@link MachineContext}. */
   public interface Source {

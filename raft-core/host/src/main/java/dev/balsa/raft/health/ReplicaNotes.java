@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
  * @param unencodable why its state cannot be encoded; null if nothing says so
  * @param fault its most severe one, if any
  * @param hasForeignReader see {@link DatabaseNotes#hasForeignReader}
- * @param warnings see {@link DatabaseNotes#warnings}
  * @param outrunMembers those that answer this leader, but cannot catch up
  * @param replacement when this leader will replace its silent voters, or why it cannot; or empty
  * @param disk measures its host's disk, and may block
@@ -31,7 +30,6 @@ public record ReplicaNotes(
     @Nullable UnencodableState unencodable,
     @Nullable StorageFault fault,
     boolean hasForeignReader,
-    Map<String, String> warnings,
     List<Long> outrunMembers,
     String replacement,
     Supplier<DiskUse> disk,

@@ -17,12 +17,18 @@ public final class UnencodableState extends Exception {
   private static final long serialVersionUID = 1;
   private static final int MAX_CAUSES = 32;
 
-  /** Whether a higher feature level can store the value. */
-  public final boolean needsFeatureLevel;
+  /** What can store the value, besides corrected code. */
+  public enum Remedy {
+    NONE,
+    FEATURE_LEVEL,
+    APPLICATION_VERSION
+  }
 
-  public UnencodableState(String message, boolean needsFeatureLevel) {
+  public final Remedy remedy;
+
+  public UnencodableState(String message, Remedy remedy) {
     super(message, null, /* enableSuppression= */ false, /* writableStackTrace= */ false);
-    this.needsFeatureLevel = needsFeatureLevel;
+    this.remedy = remedy;
   }
 
   /** The mark on this failure or on one of its causes; null if there is none. */

@@ -365,6 +365,14 @@ public final class NodeOptions {
   }
 
   /**
+   * Whether a member refuses commands and queries once a state check has found that its state
+   * differs from a majority's. The default is true. With false, it answers from that state.
+   */
+  public boolean refuseWhenOdd() {
+    return values.refuseWhenOdd;
+  }
+
+  /**
    * Whether this member also asks for strict mode in the groups that have run without it. They turn
    * it on for good once all their members ask. {@link Builder#preset} and an explicit {@code
    * strict(true)} set it. Default false.
@@ -487,6 +495,12 @@ public final class NodeOptions {
     /** See {@link NodeOptions#acceptRelease()}. */
     public Builder acceptRelease(String hash) {
       values.acceptRelease = hash;
+      return this;
+    }
+
+    /** See {@link NodeOptions#refuseWhenOdd()}. */
+    public Builder refuseWhenOdd(boolean refuseWhenOdd) {
+      values.refuseWhenOdd = refuseWhenOdd;
       return this;
     }
 

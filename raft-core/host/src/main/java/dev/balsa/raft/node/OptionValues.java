@@ -68,6 +68,7 @@ final class OptionValues implements Cloneable {
   Duration replaceAfter = Duration.ZERO;
   String acceptRelease = "";
   boolean checkRelease = true;
+  boolean refuseWhenOdd = true;
   boolean adoptStrictMode;
   @Nullable CallTracer tracer;
 

@@ -80,8 +80,56 @@ public interface CheckControl {
   /** Keeps the comparison in memory, for the host's diagnosis. */
   default void setRowComparison(RowComparison comparison) {}
 
+  /**
+   * The format of a member that runs the deployed jar, if a member with this format runs that jar
+   * as its kept release; otherwise the same format.
+   */
+  default long formatOfDeployedRelease(long format) {
+    return format;
+  }
+
+  /** False while an odd member may have differed for long, and its users have never been told. */
+  default boolean mayRefuseWhenOdd() {
+    return true;
+  }
+
+  /** How often the state has been loaded or replaced. */
+  default long loads() {
+    return 0;
+  }
+
+  /**
+   * The effects of the entries after this index that this machine has applied and remembers, and
+   * then of the later half of those, and so on. One call at a time with those of the state machine.
+   */
+  default List<Effects> effectsAfter(long index) {
+    return List.of();
+  }
+
+  /**
+   * The effects of the same entries on this machine; null unless it remembers all of them. One call
+   * at a time with those of the state machine.
+   */
+  default @Nullable Effects effectsLike(Effects other) {
+    return null;
+  }
+
+  /** Makes the machine stop with this text if its replay has other effects. Before it starts. */
+  default void expect(Effects earlier, String refusal) {}
+
+  /** Whether the replay has yet to confirm what {@link #expect} was given. */
+  default boolean isExpecting() {
+    return false;
+  }
+
   /** Sets the observer, before the group runs. Without one, a check entry does nothing. */
   void observe(Observer observer);
+
+  /**
+   * A hash of the results and writes of the entries from {@code first} to {@code last}. A rejection
+   * counts by its code alone.
+   */
+  record Effects(long first, long last, long hash) {}
 
   /**
    * What the group's checks have found so far.

@@ -37,6 +37,16 @@ public final class DirectoryState {
    */
   public record Skip(long group, SkipId entry, boolean isDecided) {}
 
+  /**
+   * What a group on the heap has answered since its snapshot, as of a clean stop.
+   *
+   * @param founding the id of the group's founding
+   * @param build a hash of the build that has run
+   * @param first the index of the first entry that {@code hash} covers
+   * @param last that of the last one
+   */
+  public record Results(long group, long founding, long build, long first, long last, long hash) {}
+
   /** The values of a state; changed only while a new state is being made. */
   private static final class Fields {
     @Nullable HandshakeRefusal refusal;
@@ -50,6 +60,7 @@ public final class DirectoryState {
     boolean lacksLastWrite;
     final TreeSet<Long> withdrawnGroups = new TreeSet<>();
     List<Skip> skips = List.of();
+    List<Results> results = List.of();
     final TreeSet<Long> formerGroups = new TreeSet<>();
     final TreeSet<Long> supersededGroups = new TreeSet<>();
     final TreeMap<Long, Long> bootMarks = new TreeMap<>();
@@ -74,6 +85,7 @@ public final class DirectoryState {
     next.lacksLastWrite = fields.lacksLastWrite;
     next.withdrawnGroups.addAll(fields.withdrawnGroups);
     next.skips = fields.skips;
+    next.results = fields.results;
     next.formerGroups.addAll(fields.formerGroups);
     next.supersededGroups.addAll(fields.supersededGroups);
     next.bootMarks.putAll(fields.bootMarks);
@@ -213,6 +225,16 @@ public final class DirectoryState {
   /** The same with exactly these {@link #skips}. */
   public DirectoryState skipping(Collection<Skip> skips) {
     return with(next -> next.skips = List.copyOf(skips));
+  }
+
+  /** At most one for each group. Without them, another build's replay is not checked. */
+  public List<Results> results() {
+    return fields.results;
+  }
+
+  /** The same with exactly these {@link #results}. */
+  public DirectoryState withResults(Collection<Results> results) {
+    return with(next -> next.results = List.copyOf(results));
   }
 
   /** Whether the member had another directory before this one. */

@@ -50,8 +50,8 @@ final class BuildRules {
     if (version < control.oldestRunnableVersion()) {
       findings.put(NO_CODE, Integer.toString(version));
     } else {
-      ReleaseId id = control.releaseAt(version);
-      if (id != null && !id.jarHash().isEmpty()) {
+      String id = control.releaseAt(version);
+      if (id != null && !ReleaseId.parse(id).jarHash().isEmpty()) {
         findings.put(RELEASE, version + " " + id);
       }
     }
@@ -85,7 +85,7 @@ final class BuildRules {
   }
 
   /** 0 if the replica supports no higher version than it uses. */
-  private static int pendingVersion(ReplicaReport replica) {
+  static int pendingVersion(ReplicaReport replica) {
     String text = replica.findings().getOrDefault(RAISE_PENDING, "");
     return text.matches("\\d{1,9}") ? Integer.parseInt(text) : 0;
   }

@@ -4,7 +4,6 @@ package dev.balsa.raft.diagnosis;
 import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
-import dev.balsa.raft.release.ReleaseId;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.shard.Shards;
 import java.io.ByteArrayInputStream;
@@ -275,20 +274,20 @@ public final class HostReport {
   }
 
   /**
-   * The releases that the host's replicas run, each with its application version. Empty unless
-   * their machines call {@code runPreviousRelease}.
+   * For balsa-admin: the ids of the releases that the host's replicas run, each with its
+   * application version. Empty unless their machines call {@code runPreviousRelease}.
    *
    * @param group 0 for all
    * @hidden
    */
-  @SuppressWarnings({"exports", "InvalidBlockTag"}) // for balsa-admin
-  public List<Map.Entry<Integer, ReleaseId>> runningReleases(long group) {
+  @SuppressWarnings("InvalidBlockTag") // javadoc knows @hidden
+  public List<Map.Entry<Integer, String>> runningReleases(long group) {
     return replicas.stream()
         .filter(each -> group == 0 || each.group() == group)
         .map(RunningRelease::of)
         .filter(each -> each.version() > 0)
         .distinct()
-        .map(each -> Map.entry(each.version(), each.id()))
+        .map(each -> Map.entry(each.version(), each.id().toString()))
         .toList();
   }
 

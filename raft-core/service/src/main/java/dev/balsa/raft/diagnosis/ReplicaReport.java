@@ -3,6 +3,7 @@ package dev.balsa.raft.diagnosis;
 
 import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.health.UnencodableState;
+import dev.balsa.raft.health.UnencodableState.Remedy;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Member;
@@ -52,6 +53,9 @@ record ReplicaReport(
     Map<String, String> findings) {
   /** A finding beside {@link ProblemKind#STATE_UNENCODABLE}: a higher feature level helps. */
   static final String NEEDS_LEVEL = "state-needs-level";
+
+  /** Beside {@link ProblemKind#STATE_UNENCODABLE}: a higher application version can store it. */
+  static final String NEEDS_VERSION = "needs-version";
 
   /**
    * A finding beside each {@link ProblemKind#REPAIR_BLOCKED}: "true" if the replica cannot apply a
@@ -156,7 +160,11 @@ record ReplicaReport(
         found.add(ProblemKind.DISK_FAILING, status.snapshotFailures() > 0, "snapshots fail");
       } else {
         found.add(ProblemKind.STATE_UNENCODABLE, true, String.valueOf(unencodable.getMessage()));
-        found.byName.putAll(unencodable.needsFeatureLevel ? Map.of(NEEDS_LEVEL, "") : Map.of());
+        found.byName.putAll(
+            unencodable.remedy == Remedy.FEATURE_LEVEL ? Map.of(NEEDS_LEVEL, "") : Map.of());
+        if (unencodable.remedy == Remedy.APPLICATION_VERSION) {
+          found.byName.put(NEEDS_VERSION, "");
+        }
       }
       found.add(ProblemKind.DISK_FAILING, node.isReopening(), "the database is reopening");
       found.add(ProblemKind.DISK_FAILING, status.diskStalled(), "log writes do not complete");

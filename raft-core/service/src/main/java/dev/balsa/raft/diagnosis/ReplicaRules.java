@@ -51,7 +51,16 @@ record ReplicaRules(ServiceRules service, GroupView group) {
     // Only a snapshot ends the problem, and automatic ones may be turned off.
     Step snapshot = group.step(Action.SNAPSHOT, List.of());
     if (!any.findings().containsKey(ReplicaReport.NEEDS_LEVEL)) {
-      List<Step> steps = List.of(correct, snapshot);
+      Step raise =
+          new Step(
+              Action.RAISE_VERSION,
+              List.of(group.id),
+              List.of(),
+              BuildRules.pendingVersion(any),
+              "");
+      boolean needsVersion = any.findings().containsKey(ReplicaReport.NEEDS_VERSION);
+      List<Step> steps =
+          needsVersion ? List.of(raise, correct, snapshot) : List.of(correct, snapshot);
       service.found.add(
           new Problem(STATE_UNENCODABLE, List.of(group.id), on, detail, steps, List.of()));
     } else if (ANY_STRING_IN_STATE.isOn(group.latest.level())) {

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import static dev.balsa.raft.model.GatedFeature.ODD_LENIENT_SQL_REFUSES;
 import static dev.balsa.raft.model.GatedFeature.SNAPSHOT_HASH_WITHOUT_SESSIONS;
 
 import dev.balsa.raft.digest.CanonicalRows;
 import dev.balsa.raft.digest.Sha256;
+import dev.balsa.raft.service.replay.ExpectedEffects;
 import dev.balsa.raft.service.snapshot.BindingState;
 import dev.balsa.raft.service.snapshot.SnapshotMode;
 import dev.balsa.raft.service.snapshot.StateScope;
@@ -13,6 +15,7 @@ import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.StateMachine.Snapshot;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -53,6 +56,7 @@ final class Checks implements CheckControl, BindingState {
   private volatile Summary summary = Summary.NONE;
   private volatile RowComparison rowComparison = RowComparison.NONE;
   private volatile boolean viewsRows;
+  private final AtomicLong loads = new AtomicLong();
   private final AtomicLong lastCommandIndex = new AtomicLong();
 
   Checks(TypedMachine<?, ?> machine) {
@@ -61,6 +65,8 @@ final class Checks implements CheckControl, BindingState {
 
   void load(SessionRows rows) throws IOException {
     // The new state may have another history.
+    loads.incrementAndGet();
+    machine.expected = null;
     summary = Summary.NONE;
     rowComparison = RowComparison.NONE;
     byte[] row = rows.get(ROW);
@@ -173,6 +179,45 @@ final class Checks implements CheckControl, BindingState {
         .filter(version -> format(version, /* hasBindingHash= */ false, succeedsHeap) == format)
         .findFirst()
         .orElse(0);
+  }
+
+  @Override
+  public long formatOfDeployedRelease(long format) {
+    int version = machine.control.version();
+    return machine.control.runsPreviousRelease() && supportedVersionOf(format) > version
+        ? format(version, /* hasBindingHash= */ false, succeedsHeap())
+        : format;
+  }
+
+  @Override
+  public boolean mayRefuseWhenOdd() {
+    return !machine.control.settings.hasOldRows()
+        || ODD_LENIENT_SQL_REFUSES.isOn(machine.groupSettings().featureLevel());
+  }
+
+  @Override
+  public long loads() {
+    return loads.get();
+  }
+
+  @Override
+  public List<Effects> effectsAfter(long index) {
+    return machine.table.replays.effectsAfter(index);
+  }
+
+  @Override
+  public @Nullable Effects effectsLike(Effects other) {
+    return machine.table.replays.effectsOf(other.first(), other.last());
+  }
+
+  @Override
+  public void expect(Effects earlier, String refusal) {
+    machine.expected = new ExpectedEffects(earlier, refusal);
+  }
+
+  @Override
+  public boolean isExpecting() {
+    return machine.expected != null;
   }
 
   @Override

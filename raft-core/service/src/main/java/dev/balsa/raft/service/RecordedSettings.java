@@ -115,11 +115,6 @@ final class RecordedSettings implements MachineControl.Settings, Shapes.Source {
   }
 
   void apply(Operation.Settings entry, SessionRows rows) throws IOException {
-    // From here on, a database may have rejected commands that this machine would apply.
-    if (ownSchema.isEmpty() && !entry.schemaSteps().isEmpty()) {
-      LOG.warn(
-          "all members have had a SQL schema, and this machine has none. If that schema has rejected a command that this machine accepts, the replicas now differ; start this member with the database again");
-    }
     Operation.Settings merged =
         new Operation.Settings(
             current.isStrict() || entry.isStrict(),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.health.DatabaseNotes;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.release.WrongBuildException;
 import dev.balsa.raft.service.release.KeptRelease;
@@ -475,6 +476,7 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
     if (context != null) {
       checks.onCorruption = context::reportFailure;
       witness = new SessionWitness(context);
+      facts.notes = DatabaseNotes.of(context);
     }
     return load(() -> openDatabase(context));
   }
@@ -554,6 +556,7 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
         witness.requireNoRowsAt(index);
       }
       table.restore(stored);
+      facts.load(table.rows, index); // first, because it has the remedy for a wrong build
       control.load(table.rows);
       control.publish();
       witness(index);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.health.UnencodableState;
 import dev.balsa.raft.service.snapshot.InitialState;
 import dev.balsa.raft.service.snapshot.SnapshotMode;
 import dev.balsa.raft.service.snapshot.StateScope;
@@ -10,9 +11,8 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.Collection;
 import java.util.Objects;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -36,9 +36,6 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
 
   private final Codec<S> states;
   private final InitialState<S> initial;
-
-  /** Used by the threads that write snapshots. */
-  private final Set<String> reportedComponents = ConcurrentHashMap.newKeySet();
 
   /** Takes the codecs of the commands, the results and the state. */
   protected TypedStateMachine(Codec<C> commands, Codec<R> results, Codec<S> states) {
@@ -114,9 +111,7 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
         }
         rows.writeTo(out);
         out.flush();
-        for (String component : SnapshotMode.write(view, stream)) {
-          warnOfDropped(component, version);
-        }
+        requireNoneDropped(SnapshotMode.write(view, stream), version);
       }
 
       @Override
@@ -158,13 +153,16 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
     };
   }
 
-  private void warnOfDropped(String component, int version) {
-    if (reportedComponents.add(component)) {
-      LOG.warn(
-          "the snapshot of {} leaves out the value of {}, because its @Since is above the group's application version {}. A member that restores the snapshot will differ from the others. Fill the component only once version() has reached its @Since, or in a migration",
-          getClass().getName(),
-          component,
-          version);
+  /** A member that restored such a snapshot would differ from those that have run the commands. */
+  private static void requireNoneDropped(Collection<String> components, int version)
+      throws IOException {
+    if (!components.isEmpty()) {
+      String why =
+          "a snapshot would lose %s, whose @Since is above application version %s; raise the version, or deploy a build that fills it only from that @Since on"
+              .formatted(String.join(" and ", components), version);
+      IOException failure = new IOException(why);
+      failure.addSuppressed(new UnencodableState(why, UnencodableState.Remedy.APPLICATION_VERSION));
+      throw failure;
     }
   }
 

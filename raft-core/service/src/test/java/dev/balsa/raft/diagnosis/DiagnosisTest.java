@@ -412,6 +412,7 @@ class DiagnosisTest {
       out.writeInt(0);
       out.writeInt(0);
       out.writeInt(0);
+      out.writeInt(0);
       out.writeUTF("a later section");
     }
     assertThat(HostReport.decode(bytes.toByteArray()).replicas).containsExactly(replica);

@@ -216,15 +216,15 @@ class CollectionCodecsTest {
   }
 
   @Test
-  void aSnapshotReportsOnlyValuesThatItLeavesOut() throws IOException {
+  void aSnapshotFailsOnlyForValuesThatItWouldLeaveOut() throws IOException {
     Codec<Bank> codec = Codec.of(Bank.class);
     Account unset = new Account(1, null, Map.of(), new ArrayDeque<>());
     StateHolder<Bank> holder = new StateHolder<>(codec, new Bank(List.of(account(), unset)));
     assertThat(SnapshotMode.write(holder.snapshot(), new ByteArrayOutputStream())).isEmpty();
 
     holder.state = new Bank(List.of(account(), account("early")));
-    assertThat(SnapshotMode.write(holder.snapshot(), new ByteArrayOutputStream()))
-        .containsExactly("Account.notes");
+    assertThatThrownBy(() -> holder.snapshot().writeTo(new ByteArrayOutputStream()))
+        .hasMessageContaining("would lose Account.notes, whose");
   }
 
   record Key(String name, @Since(2) int part) {}

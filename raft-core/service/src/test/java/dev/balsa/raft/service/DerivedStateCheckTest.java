@@ -238,7 +238,7 @@ class DerivedStateCheckTest {
     machine(3).restoreState(new State(9, Map.of(), 0));
     machine(3).values.put("not encodable", null);
     add(6);
-    assertThat(check().oddMembers()).containsExactly(3L);
+    assertThat(check().members(Outcome.UNDECIDED)).containsExactly(3L);
     assertThat(group.nodes.values()).allMatch(node -> node.state() == NodeState.RUNNING);
     assertThat(warnings()).isZero();
   }
@@ -249,6 +249,7 @@ class DerivedStateCheckTest {
     long follower = group.follower();
     machine(follower).restoreState(new State(9, Map.of(), 0));
     add(6);
+    group.run(Duration.ofSeconds(5)); // its other result starts a check
     assertThat(check().oddMembers()).containsExactly(follower);
 
     group.await(group.nodes.get(follower).restoreFromLeader());

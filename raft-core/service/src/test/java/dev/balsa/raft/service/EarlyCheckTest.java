@@ -269,7 +269,8 @@ class EarlyCheckTest {
   void withoutABindingStateAScheduledCheckGoesByTheSessions() {
     isBinding = false;
     rewordOnOneMemberUntilTheScheduledCheck();
-    assertThat(group.leaderNode().oddMembers()).containsExactly(3L);
+    assertThat(group.leaderNode().undecidedMembers()).containsExactly(3L);
+    assertThat(group.leaderNode().oddMembers()).isEmpty();
   }
 
   @Test

@@ -81,7 +81,8 @@ class OddReplicaTest {
             directory,
             id -> isDurable ? new OnDisk(directory.resolve("db" + id), id) : new InMemory(id),
             4,
-            NodeOptions.builder().trailingEntries(0).build());
+            // Only the test starts checks.
+            NodeOptions.builder().trailingEntries(0).stateCheckInterval(Duration.ZERO).build());
     lead(1);
     add(100);
   }

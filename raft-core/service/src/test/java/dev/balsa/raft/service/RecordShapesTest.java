@@ -219,10 +219,13 @@ class RecordShapesTest {
     Codec<Grown> wrapped =
         Codec.of((value, out) -> out.write(derived.encode(value)), derived::read);
     for (Codec<Grown> codec : List.of(derived, wrapped)) {
-      Constant<Grown> next = new Constant<>(codec, new Grown(1, 2, 3, "d"));
+      assertThatThrownBy(() -> new Constant<>(codec, new Grown(1, 2, 3, "d")).snapshotAfter("a"))
+          .hasMessageContaining("would lose Grown.c and Grown.d");
+      Constant<Grown> next = new Constant<>(codec, new Grown(1, 2, 0, ""));
       assertThat(next.snapshotAfter("a"))
           .isEqualTo(new Constant<>(Codec.of(Base.class), new Base(1, 2)).snapshotAfter("a"));
       next.control.apply(new Operation.Version(2));
+      next.value = new Grown(1, 2, 3, "");
       next.restore(new ByteArrayInputStream(next.snapshotAfter("b")));
       assertThat(next.value).isEqualTo(new Grown(1, 2, 3, ""));
     }

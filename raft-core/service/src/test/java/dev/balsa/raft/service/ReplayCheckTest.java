@@ -276,6 +276,7 @@ class ReplayCheckTest {
     }
 
     check.keep(2, 4);
+    check.keep(3, 4); // the entries since the snapshot before the last one stay
 
     for (long index : new long[] {1, 2, 4, 5}) {
       run(check, index, "second");

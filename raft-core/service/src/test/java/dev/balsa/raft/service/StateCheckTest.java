@@ -334,7 +334,7 @@ class StateCheckTest {
     assertThat(check(1).toString()).startsWith("EQUAL");
     ((Total.InMemory) group.machines.get(3L)).restoreState(9L);
     add(5);
-    assertThat(check(1).toString()).contains("member 3 ODD (the sessions differ)");
+    assertThat(check(1).toString()).contains("member 3 UNDECIDED (the sessions differ)");
   }
 
   @Test

@@ -253,7 +253,7 @@ class StateStringsTest {
     assertThatThrownBy(holder::bytes).isSameAs(own);
     assertThat(markOf(holder))
         .hasMessage("the state makes its codec throw java.lang.IllegalStateException")
-        .matches(mark -> !mark.needsFeatureLevel);
+        .matches(mark -> mark.remedy == UnencodableState.Remedy.NONE);
     assertThat(own.getSuppressed()).hasSize(1);
   }
 

@@ -402,6 +402,8 @@ class HostReplacementTest {
 
   @Test
   void anOddHostIsNeverChosen() {
+    // Otherwise the member would check its state, and clear the finding that is made up here.
+    hosts.options = hosts.options.andThen(options -> options.refuseWhenOdd(false));
     begin("-----");
     var catalog = hosts.on(1).catalog();
     Findings findings = new Findings(catalog.status().appliedIndex(), 0, List.of(4L), List.of());

@@ -283,6 +283,8 @@ class ShardBackupTest {
 
   @Test
   void oddCatalogReplicaIsBackedUpOnlyIfChosenOrRestored() throws IOException {
+    // Otherwise the member would check its state, and clear the finding that is made up here.
+    hosts.options = hosts.options.andThen(options -> options.refuseWhenOdd(false));
     hosts.begin();
     nameCatalogReplicaAsOdd(1);
     assertThat(hosts.failureOf(hosts.on(1).capture(Shards.CATALOG_GROUP)))

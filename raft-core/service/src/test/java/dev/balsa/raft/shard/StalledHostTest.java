@@ -72,14 +72,14 @@ class StalledHostTest {
   @Test
   void aReadJustAfterAnotherShowsThatTheWorkerIsBlocked() {
     long blocked = hosts.begin().leader() % 3 + 1;
+    var shards = hosts.on(blocked);
     hosts.run(3_000);
-    hosts.await(hosts.node(blocked).readLocally(() -> true));
-    hosts.run(200);
+    hosts.await(shards.catalog().readLocally(() -> true));
 
     hosts.heldApplies = blocked;
-    hosts.node(blocked).readLocally(() -> true);
-    hosts.run(8_000);
-    assertThat(problemsOf(blocked)).containsExactly(ProblemKind.APPLY_STALLED);
+    shards.catalog().readLocally(() -> true);
+    hosts.run(15_000);
+    assertSentAway(shards.list());
   }
 
   @Test

@@ -223,7 +223,8 @@ public record StateFile(
       out.writeLong(deleted.getValue().last().term());
       out.writeLong(deleted.getValue().last().index());
     }
-    boolean usesLevelThree = !state.skips().isEmpty() || !state.withdrawnGroups().isEmpty();
+    boolean hasWithdrawn = !state.withdrawnGroups().isEmpty() || !state.results().isEmpty();
+    boolean usesLevelThree = !state.skips().isEmpty() || hasWithdrawn;
     // Commit c2f0d16d neither reads nor writes the rest.
     if (!state.supersededGroups().isEmpty() || usesLevelThree) {
       out.writeInt(state.supersededGroups().size());
@@ -242,10 +243,23 @@ public record StateFile(
         out.writeBoolean(skip.isDecided());
       }
     }
-    if (!state.withdrawnGroups().isEmpty()) {
+    if (hasWithdrawn) {
       out.writeInt(state.withdrawnGroups().size());
       for (long group : state.withdrawnGroups()) {
         out.writeLong(group);
+      }
+    }
+    // Preview 14 ignores the rest, and drops it with its next write.
+    for (DirectoryState.Results each : state.results()) {
+      for (long field :
+          List.of(
+              each.group(),
+              each.founding(),
+              each.build(),
+              each.first(),
+              each.last(),
+              each.hash())) {
+        out.writeLong(field);
       }
     }
     return bytes.toByteArray();
@@ -295,8 +309,19 @@ public record StateFile(
     for (int left = in.available() > 0 ? in.readInt() : 0; left > 0; left--) {
       withdrawn.add(in.readLong());
     }
+    List<DirectoryState.Results> results = new ArrayList<>();
+    while (in.available() > 0) {
+      results.add(
+          new DirectoryState.Results(
+              in.readLong(),
+              in.readLong(),
+              in.readLong(),
+              in.readLong(),
+              in.readLong(),
+              in.readLong()));
+    }
     DirectoryState state = DirectoryState.NEW.started(marks).superseded(superseded).skipping(skips);
-    state = state.withdrawing(withdrawn, finding);
+    state = state.withdrawing(withdrawn, finding).withResults(results);
     state = (flags & WAS_OUTDATED) != 0 ? state.onceOutdated() : state;
     state = state.restoring((flags & RESTORING) != 0);
     state = (flags & LACKS_LAST_WRITE) != 0 ? state.lackingLastWrite() : state;

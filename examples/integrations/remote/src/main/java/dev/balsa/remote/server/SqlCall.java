@@ -18,7 +18,7 @@ import org.jspecify.annotations.NullMarked;
  * One call of {@code Admin.Sql}. An operator's typo does not count as a failed call of a client.
  */
 @NullMarked
-final class SqlCall implements Calls.Uncounted<Report<AdminSql.Answer>>, Calls.Wrapper {
+final class SqlCall implements Calls.ForOperator<Report<AdminSql.Answer>>, Calls.Wrapper {
   private static final int DEFAULT_ROWS = 1000;
 
   private final RaftNode<?> node;

@@ -20,6 +20,7 @@ import static dev.balsa.server.settings.Setting.NODE_MAX_COMMAND_BYTES;
 import static dev.balsa.server.settings.Setting.NODE_MAX_QUERY_ROWS;
 import static dev.balsa.server.settings.Setting.NODE_MAX_QUERY_TIME;
 import static dev.balsa.server.settings.Setting.NODE_MAX_REPORT_TIME;
+import static dev.balsa.server.settings.Setting.NODE_REFUSE_WHEN_ODD;
 import static dev.balsa.server.settings.Setting.NODE_REPAIR;
 import static dev.balsa.server.settings.Setting.NODE_REQUEST_TIMEOUT;
 import static dev.balsa.server.settings.Setting.NODE_SLEEP_AFTER_TICKS;
@@ -125,6 +126,7 @@ public final class LibraryOptions {
         .maxQueryRows(settings.number(NODE_MAX_QUERY_ROWS))
         .maxReportTime(settings.duration(NODE_MAX_REPORT_TIME))
         .acceptRelease(Objects.toString(settings.text(NODE_ACCEPT_RELEASE), "").strip())
+        .refuseWhenOdd(settings.isOn(NODE_REFUSE_WHEN_ODD))
         .checkRelease(!settings.isOn(DEV))
         .automaticSkipsPerMinute(settings.count(NODE_AUTOMATIC_SKIPS_PER_MINUTE))
         .build();

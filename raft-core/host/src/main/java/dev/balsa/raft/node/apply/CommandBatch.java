@@ -239,6 +239,16 @@ public final class CommandBatch<R> implements StateMachine.Batch<R> {
     }
   }
 
+  /** Withholds the results of the users' commands. Called before {@link #succeed}. */
+  void endUsersUnknown(String why) {
+    for (int i = 0; awaited != null && i < length; i++) {
+      if (awaited[i] != null && !awaited[i].isInternal) {
+        awaited[i].endUnknown(why);
+        awaited[i] = null;
+      }
+    }
+  }
+
   /** Nobody knows how much of it was applied. */
   void endUnknown(String why) {
     if (awaited == null) {

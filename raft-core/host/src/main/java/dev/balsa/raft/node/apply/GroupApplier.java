@@ -4,6 +4,7 @@ package dev.balsa.raft.node.apply;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Refusal;
+import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.raft.node.admission.CommandAdmission;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupHealth;
@@ -14,6 +15,7 @@ import dev.balsa.raft.node.request.Proposal;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.LogText;
 import dev.balsa.raft.node.sched.Task;
+import dev.balsa.raft.spi.CheckControl;
 import dev.balsa.raft.spi.EntrySkipper;
 import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.MigrationControl;
@@ -23,6 +25,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,6 +45,8 @@ public final class GroupApplier<R> {
   private final HostContext context;
   private final GroupHandle group;
   private final GroupHealth health;
+  private final RecoveryDriver driver;
+  private @Nullable CleanStopHash results;
   private final GroupMachine<R> machine;
   private final StateMachine<R> stateMachine;
   private final ApplyReporter reporter;
@@ -77,6 +82,7 @@ public final class GroupApplier<R> {
     this.context = context;
     this.group = group;
     this.health = group.health();
+    this.driver = driver;
     this.machine = machine;
     this.stateMachine = machine.stateMachine;
     this.durable = machine.durable();
@@ -99,6 +105,16 @@ public final class GroupApplier<R> {
   /** Called once, when all parts of the group exist. */
   public void start(Founding founding) {
     machine.ledger.keepOnly(founding.id());
+    MachineControl control = machine.control();
+    if (durable == null && control != null && context.options.checkRelease()) {
+      long build = control.buildHash();
+      CheckControl checks = control.checks().orElse(null);
+      if (build != 0 && checks != null) {
+        results =
+            new CleanStopHash(
+                context, health.id(), founding.id(), build, checks, machine.applied());
+      }
+    }
     if (durable != null) {
       durable.commitWith(this::commit);
       durable.corruption().onTransientFailure(recovery::report);
@@ -250,6 +266,11 @@ public final class GroupApplier<R> {
     }
     context.metrics.entriesApplied.add(batch.length());
     reporter.onAppliedTo(batch.lastIndex());
+    // The finding may have been applied since these commands were accepted.
+    if (awaited != null && group.condition().has(Limit.ODD)) {
+      batch.endUsersUnknown(
+          "this member's state differs from that of a majority; use another member");
+    }
     batch.succeed();
     if (isReportOverdue && context.applyPool == null) {
       reporter.reportApplied(); // the worker reports only when its queue is empty
@@ -361,6 +382,9 @@ public final class GroupApplier<R> {
     reads.expireReads(Long.MAX_VALUE, refusal);
     recovery.stop();
     reporter.releaseView();
+    if (results != null && !health.hasFailed() && !machine.isFenced()) {
+      results.onStop(driver.status());
+    }
     if (durable != null) {
       health.runClose(
           () -> {

@@ -13,6 +13,7 @@ import dev.balsa.raft.node.request.RequestInbox;
 import dev.balsa.raft.node.sched.RequestGate;
 import dev.balsa.raft.spi.CheckControl;
 import dev.balsa.raft.spi.CheckControl.Findings;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -46,18 +47,26 @@ final class CheckRun {
   /** Why a check runs. */
   enum Kind {
     EARLY,
+    /** The members' results or writes have differed. */
+    DIFFERENCE,
+    /** This member is named as odd, and has another state now. */
+    RECHECK,
     SCHEDULED,
     REQUESTED
   }
 
+  /** Whether it runs beside the schedule, and without a request. */
   final boolean isEarly;
 
-  private final Kind kind;
+  final Kind kind;
+  final long began;
+
   private final HostContext context;
   private final MemberQueries queries;
   private final RequestInbox requests;
   private final CheckControl control;
   private final ReleaseComparison releases;
+  private final EffectComparison effects;
   private final long beganMillis;
   private long stepBegan;
   private Step step = Step.START;
@@ -80,10 +89,13 @@ final class CheckRun {
       RequestInbox requests,
       CheckControl control,
       ReleaseComparison releases,
+      EffectComparison effects,
       Kind kind,
       long now) {
     this.kind = kind;
-    this.isEarly = kind == Kind.EARLY;
+    this.began = now;
+    this.effects = effects;
+    this.isEarly = kind != Kind.SCHEDULED && kind != Kind.REQUESTED;
     this.context = context;
     this.queries = queries;
     this.requests = requests;
@@ -176,6 +188,11 @@ final class CheckRun {
         binding = Comparison.of(index, status.membership(), answers);
         result = SoftDifference.STATE.mark(binding, answers);
       }
+      List<Long> named = control.findings().odd();
+      OddStates odd =
+          new OddStates(index, status.membership(), answers, control, named, effects::hasDiffered);
+      binding = odd.markIn(binding);
+      result = odd.markIn(result);
       releases.compare(index, status.membership(), answers);
       retries = 0;
       record();

@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 /** Turns the members' answers into a result, and a result into the group's findings. */
 @NullMarked
 final class Comparison {
+  private static final String ONLY_SESSIONS = "the sessions differ";
+
   private Comparison() {}
 
   /** {@code answers} has the last answer of each member that still answers. */
@@ -68,12 +70,14 @@ final class Comparison {
             ? majority
             : comparable.values().stream().filter(a -> !a.hasHashesOf(own)).findFirst().orElse(own);
     if (!other.hasHashesOf(own)) {
+      // An odd member stops serving, which a reworded rejection in its sessions must not cause.
+      if (own.text().equals(other.text())) {
+        return hashed(id, Outcome.UNDECIDED, own, ONLY_SESSIONS);
+      }
       String what =
-          own.text().equals(other.text())
-              ? "the sessions differ"
-              : own.sessions() == other.sessions()
-                  ? "the state differs"
-                  : "the state and the sessions differ";
+          own.sessions() == other.sessions()
+              ? "the state differs"
+              : "the state and the sessions differ";
       return hashed(id, majority == null ? Outcome.UNDECIDED : Outcome.ODD, own, what);
     }
     if (comparable.size() == 1 && members.members().size() > 1) {
@@ -112,7 +116,8 @@ final class Comparison {
       if (replica.outcome() == Outcome.EQUAL) {
         continue;
       }
-      if (replica.outcome() == Outcome.ODD || before.odd().contains(id)) {
+      boolean staysOdd = before.odd().contains(id) && !replica.detail().equals(ONLY_SESSIONS);
+      if (replica.outcome() == Outcome.ODD || staysOdd) {
         odd.add(id);
       } else if (replica.outcome() == Outcome.UNDECIDED || before.undecided().contains(id)) {
         undecided.add(id);

@@ -37,6 +37,8 @@ final class LocalChecks implements CheckControl.Observer {
   private final ReleaseComparison releases;
   private volatile OptionalLong hashedBytes = OptionalLong.empty();
 
+  private volatile long viewedLoads = -1;
+
   // Guarded by this. By check id; the one that was asked about last is last.
   private final Map<Long, Answer> checks = new LinkedHashMap<>(2, 0.75f, true);
   private @Nullable Hashing hashing;
@@ -53,6 +55,11 @@ final class LocalChecks implements CheckControl.Observer {
     this.control = control;
     this.views = views;
     this.releases = releases;
+  }
+
+  /** Whether a check has viewed the state since it was loaded so many times. */
+  boolean hasViewed(long loads) {
+    return viewedLoads == loads;
   }
 
   /** The size of the state when this replica last hashed it; empty before the first time. */
@@ -126,6 +133,7 @@ final class LocalChecks implements CheckControl.Observer {
 
   private void takeView(long id, long index, Callable<CheckControl.View> source) {
     long before = context.clock.nanoTime();
+    viewedLoads = control.loads();
     CheckControl.View view;
     try {
       view = source.call();

@@ -6,6 +6,7 @@ import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.model.IndexRange;
+import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.SoftState;
 import dev.balsa.raft.model.Status;
@@ -28,8 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a replica that a state check has named as odd from supplying its state. Otherwise a good
- * replica would install it, and the wrong state would gain the majority.
+ * Keeps a replica that a state check has named as odd from answering, and from supplying its state.
+ * Otherwise a good replica would install that, and the wrong state would gain the majority.
  *
  * <p>The findings are part of the state, so a member that has just started or been elected may not
  * have applied them yet. It searches the rest of its log before it offers a snapshot. It cannot
@@ -105,6 +106,17 @@ public final class OddReplicas implements GroupPart {
   /** The same for this member. For any thread. */
   public boolean isSelfOdd() {
     return isOdd(context.identity.member().id());
+  }
+
+  /** Whether this member takes no command or query, because it is odd. For any thread. */
+  public boolean refusesCalls() {
+    if (control == null || !isSelfOdd() || !context.options.refuseWhenOdd()) {
+      return false;
+    }
+    // The members that were right may have been removed since, and some member must serve.
+    Membership members = published.get().membership();
+    return control.mayRefuseWhenOdd()
+        && members.members().stream().anyMatch(it -> members.isVoter(it.id()) && !isOdd(it.id()));
   }
 
   /** See {@code RaftNode.chooseState}. For any thread. */

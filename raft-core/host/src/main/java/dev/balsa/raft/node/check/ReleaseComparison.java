@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Compares the rows of members that support different application versions, which {@link
- * Comparison} keeps apart. A difference enters neither the verdict nor the findings: the majority
- * only shows how far a deploy has come, and not which release is right.
+ * Comparison} keeps apart. Only {@link OddStates} lets a difference enter the findings: the
+ * majority shows how far a deploy has come, and not which release is right.
  *
  * <p>The member that runs a check compares its answers. That member may have a release of Balsa
  * without this class, so an upgraded member also gathers the answers itself.

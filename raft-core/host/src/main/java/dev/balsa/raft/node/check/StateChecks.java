@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.check;
 
+import static dev.balsa.raft.model.GatedFeature.RECORDED_FACTS;
+
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.node.ReplicaCondition.Limit;
+import dev.balsa.raft.node.ReplicaCondition.Use;
 import dev.balsa.raft.node.StateCheck;
+import dev.balsa.raft.node.StateCheck.Outcome;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
@@ -18,6 +23,7 @@ import dev.balsa.raft.node.request.RequestInbox;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.spi.CheckControl;
 import dev.balsa.raft.spi.CheckControl.Findings;
+import dev.balsa.raft.spi.ExponentialBackoff;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
@@ -31,13 +37,17 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs this member's state checks one at a time, on request and as the leader periodically, and
- * answers those of other members. See docs/3-build/failures.md#state-checks.
+ * Runs this member's state checks one at a time: on request, as the leader periodically and after a
+ * difference of results, and as an odd member after its state has been replaced. It also answers
+ * those of other members. See docs/3-build/failures.md#state-checks.
  *
  * <p><b>Threads.</b> The loop's, unless a method says otherwise.
  */
 @NullMarked
 public final class StateChecks implements GroupPart {
+  /** The longest pause between an odd member's attempts to be compared, in election timeouts. */
+  private static final int MAX_RECHECK_TIMEOUTS = 600;
+
   private final HostContext context;
   private final GroupHandle group;
   private final GroupCore core;
@@ -49,7 +59,18 @@ public final class StateChecks implements GroupPart {
   private final ReleaseComparison releases;
   private final CheckReporter reporter;
   private final @Nullable CheckSchedule schedule;
+  private final EffectComparison effects;
   private @Nullable CheckRun run;
+
+  /** When this member, if it is named, may next check its loaded state. */
+  private long recheckAt;
+
+  private int rechecks;
+
+  /** The {@link CheckControl#loads} of the state that a check has last compared. */
+  private long comparedLoads = -1;
+
+  private boolean isRecheckDue;
 
   /** When to consult the schedule; the first time only sets the next. */
   private long scheduleAt;
@@ -79,6 +100,7 @@ public final class StateChecks implements GroupPart {
     this.local = new LocalChecks(context, group, control, views, releases);
     this.early =
         new EarlyChecks(context, group, control, local, views, core.status().appliedIndex());
+    this.effects = new EffectComparison(context, group, core, queries, control);
     this.reporter = new CheckReporter(context, group.id(), control);
     this.schedule =
         context.options.stateCheckInterval().isZero()
@@ -130,15 +152,51 @@ public final class StateChecks implements GroupPart {
 
   private synchronized void start(CompletableFuture<StateCheck> result, CheckRun.Kind kind) {
     current = result;
-    run = new CheckRun(context, queries, requests, control, releases, kind, group.ticks());
+    run = new CheckRun(context, queries, requests, control, releases, effects, kind, group.ticks());
     group.touch();
   }
 
   @Override
+  public void onStatus(Status status) {
+    effects.onStatus(status);
+    Findings found = control.findings();
+    long self = status.self().id();
+    if (!found.hasDifference() || !found.odd().contains(self)) {
+      isRecheckDue = false;
+      rechecks = 0;
+    } else {
+      // A replaced state still has the findings that name this member, and so does a restart.
+      long loads = control.loads();
+      // Preview 14 also names a member of which only the sessions differ.
+      boolean isTrusted = rechecks == 0 && RECORDED_FACTS.isOn(status.membership().featureLevel());
+      boolean isCompared = comparedLoads == loads || (isTrusted && local.hasViewed(loads));
+      isRecheckDue = !isCompared && status.leader() != 0 && context.options.refuseWhenOdd();
+    }
+  }
+
+  @Override
   public long dueTick() {
+    long byDifference = Math.min(effects.dueTick(), isRecheckDue ? recheckAt : NEVER);
     return run == null && !releases.isGathering()
-        ? Math.min(scheduleAt, early.dueTick())
+        ? Math.min(Math.min(scheduleAt, early.dueTick()), byDifference)
         : EACH_TICK;
+  }
+
+  private void maybeRecheck(long now) {
+    boolean canPropose = group.condition().with(Limit.ODD, false).permits(Use.PROPOSE);
+    long timeouts = canPropose ? ExponentialBackoff.delay(1, MAX_RECHECK_TIMEOUTS, rechecks++) : 1;
+    recheckAt = now + timeouts * context.options.electionTicks();
+    if (canPropose) {
+      start(new CompletableFuture<>(), CheckRun.Kind.RECHECK);
+    }
+  }
+
+  private void maybeCheckDifference() {
+    Status status = core.status();
+    // A further check would end the operator's chooseState() in the middle of the repair.
+    if (status.role() == RoleType.LEADER && findings(status.membership()).odd().isEmpty()) {
+      start(new CompletableFuture<>(), CheckRun.Kind.DIFFERENCE);
+    }
   }
 
   @Override
@@ -146,8 +204,13 @@ public final class StateChecks implements GroupPart {
     if (releases.isGathering()) {
       releases.advance(core.status().membership(), now);
     }
+    effects.onTick(now);
     if (run != null) {
       advance(run, now);
+    } else if (isRecheckDue && now >= recheckAt) {
+      maybeRecheck(now);
+    } else if (effects.takeCheck(now)) {
+      maybeCheckDifference();
     } else if (schedule != null && now >= scheduleAt) {
       consult(schedule, now);
     } else if (now >= early.dueTick()) {
@@ -178,12 +241,22 @@ public final class StateChecks implements GroupPart {
       StateCheck result = running.advance(core.status(), now);
       if (result != null) {
         reporter.onResult(result, running.isEarly);
+        onResult(result);
         end(running, future -> future.complete(result));
       }
     } catch (CompletionException e) {
       Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
       reporter.onFailure(cause, running.isEarly);
       end(running, future -> future.completeExceptionally(cause));
+    }
+  }
+
+  private void onResult(StateCheck result) {
+    effects.onEqual(result.members(Outcome.EQUAL));
+    long self = context.identity.member().id();
+    if (!result.members(Outcome.NOT_COMPARED).contains(self) && local.hasViewed(control.loads())) {
+      comparedLoads = control.loads();
+      isRecheckDue = false;
     }
   }
 
@@ -194,6 +267,9 @@ public final class StateChecks implements GroupPart {
     ended.close();
     run = null;
     early.onCheckEnded();
+    if (ended.kind == CheckRun.Kind.DIFFERENCE) {
+      effects.onCheckEnded(group.ticks() - ended.began);
+    }
     maybeStart();
   }
 

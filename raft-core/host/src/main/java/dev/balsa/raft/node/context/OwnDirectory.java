@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -48,6 +49,7 @@ public final class OwnDirectory {
   private final Mailbox worker;
   private final AtomicInteger suspensions = new AtomicInteger();
   private final Map<Long, Long> databaseIndexes = new ConcurrentHashMap<>();
+  private final Map<Long, DirectoryState.Results> unstoredResults = new TreeMap<>();
   private final Broadcast loops;
   private final Withdrawals withdrawals;
   private volatile DirectoryState state;
@@ -301,6 +303,29 @@ public final class OwnDirectory {
       DirectoryState next = state.skipping(all);
       storage.store(next);
       state = next;
+    }
+  }
+
+  /** Keeps these for {@link #storeResults}, in place of the group's earlier ones. */
+  public synchronized void onResults(DirectoryState.Results results) {
+    unstoredResults.put(results.group(), results);
+  }
+
+  /** One write for all groups, as just before the log is closed. */
+  public synchronized void storeResults() {
+    if (unstoredResults.isEmpty()) {
+      return;
+    }
+    state.results().forEach(each -> unstoredResults.putIfAbsent(each.group(), each));
+    unstoredResults.keySet().removeIf(storage::isDeleted);
+    try {
+      DirectoryState next = state.withResults(unstoredResults.values());
+      storage.store(next);
+      state = next;
+    } catch (IOException e) {
+      // A full disk must not fail a stop that has lost nothing.
+      LOG.warn(
+          "cannot store the hashes that let the next build check its replay: {}", e.toString());
     }
   }
 

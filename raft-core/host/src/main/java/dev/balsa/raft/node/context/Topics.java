@@ -21,6 +21,8 @@ public final class Topics {
   public static final int REACH = 22;
   public static final int LEADER_FAULT = 23;
   public static final int PLACEMENT = 24;
+  public static final int EFFECTS = 25;
+  public static final int FACTS = 26;
   public static final int LOG_TAIL = 42;
   public static final int MIGRATIONS = 70;
 

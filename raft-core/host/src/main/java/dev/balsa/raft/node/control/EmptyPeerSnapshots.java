@@ -7,30 +7,39 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.spi.MachineFacts;
 import org.jspecify.annotations.NullMarked;
 
 /**
  * For a machine that runs its previous release: lets a member with an empty log begin with a
  * checkpoint. The log may begin at a version for which that member has no code, and only a
- * checkpoint names the release that the group runs.
+ * checkpoint names the release that the group runs. The same holds once a group has changed its
+ * facts, because the log begins with the old ones.
  *
  * <p><b>Threads.</b> The loop's alone.
  */
 @NullMarked
 public final class EmptyPeerSnapshots implements GroupPart {
   private final GroupCore core;
+  private final MachineControl control;
   private final MachineControl.Settings settings;
+  private final MachineFacts facts;
   private boolean isOn;
 
-  public EmptyPeerSnapshots(GroupCore core, MachineControl.Settings settings) {
+  public EmptyPeerSnapshots(GroupCore core, MachineControl control) {
     this.core = core;
-    this.settings = settings;
+    this.control = control;
+    this.settings = control.settingsControl().orElseThrow();
+    this.facts = control.facts().orElseThrow();
   }
 
   @Override
   public void beforeInputs() {
     // The founders need the first entries, since there is no state to send yet.
-    if (!isOn && !settings.isNewGroup() && canMakeCheckpoints(core.status())) {
+    if (!isOn
+        && (control.runsPreviousRelease() || facts.changedAt() > 0)
+        && !settings.isNewGroup()
+        && canMakeCheckpoints(core.status())) {
       isOn = true;
       core.requireSnapshotForEmptyPeers();
     }

@@ -72,7 +72,8 @@ public final class SettingsRecorder implements GroupPart {
       Runnable wake,
       Runnable releaseProposals,
       Consumer<Message> deliver,
-      @Nullable FirstRaise firstRaise) {}
+      @Nullable FirstRaise firstRaise,
+      @Nullable FactsRecorder facts) {}
 
   private final HostContext context;
   private final GroupHandle group;
@@ -212,6 +213,11 @@ public final class SettingsRecorder implements GroupPart {
   }
 
   private boolean mustHold() {
+    return precedesFacts() || (hooks.facts != null && hooks.facts.holdsCommands());
+  }
+
+  /** An entry before the settings would make a restarted member take its group for an old one. */
+  private boolean precedesFacts() {
     return (hooks.firstRaise != null && hooks.firstRaise.holdsCommands()) || awaitsSettings();
   }
 
@@ -245,10 +251,17 @@ public final class SettingsRecorder implements GroupPart {
   @Override
   public void beforeTick() {
     if (!leads || !wantsChange()) {
-      stop();
+      closePoll();
       dueAt = 0;
     } else if (poll != null || dueAt <= group.ticks()) {
       advance(core.status());
+    }
+    if (hooks.facts != null && hooks.facts.dueTick() <= group.ticks() + 1) {
+      if (!leads) {
+        hooks.facts.report(core.status());
+      } else if (!precedesFacts()) {
+        hooks.facts.advance(core.status());
+      }
     }
     if ((holdsOwn || !held.isEmpty()) && !mustHold()) {
       List<Propose> released = List.copyOf(held);
@@ -265,7 +278,7 @@ public final class SettingsRecorder implements GroupPart {
       return;
     }
     if (term != status.hardState().term()) {
-      stop();
+      closePoll();
       pollSoon();
       term = status.hardState().term();
       barrier = status.last().index();
@@ -274,7 +287,7 @@ public final class SettingsRecorder implements GroupPart {
     }
     noteChanges(status);
     if (!MemberQueries.isAvailable(status)) {
-      stop();
+      closePoll();
       dueAt = NEVER;
       return;
     }
@@ -310,7 +323,7 @@ public final class SettingsRecorder implements GroupPart {
     if (group.isOut() || (entry != null && !append(entry) && !isOverdue)) {
       return; // the next iteration tries again
     }
-    stop();
+    closePoll();
     holdEndsAt = mayDecide ? 0 : holdEndsAt;
     long timeouts = ExponentialBackoff.delay(1, MAX_PAUSE_TIMEOUTS, pauses++);
     dueAt = group.ticks() + timeouts * context.options.electionTicks();
@@ -338,13 +351,16 @@ public final class SettingsRecorder implements GroupPart {
     if (!Objects.equals(current, configuration) || version != control.version()) {
       configuration = current;
       version = control.version();
-      stop();
+      closePoll();
       pollSoon();
     }
   }
 
   @Override
   public void onStatus(Status status) {
+    if (hooks.facts != null) {
+      hooks.facts.onStatus(status);
+    }
     if (!wantsChange()) {
       return;
     }
@@ -365,10 +381,17 @@ public final class SettingsRecorder implements GroupPart {
     isStarting &= leads || now.leader() == 0;
     reportedTerm = -1;
     dueAt = 0;
+    if (hooks.facts != null) {
+      hooks.facts.onSoftState();
+    }
   }
 
   @Override
   public long dueTick() {
+    return Math.min(settingsDueTick(), hooks.facts == null ? NEVER : hooks.facts.dueTick());
+  }
+
+  private long settingsDueTick() {
     if (holdsOwn || !held.isEmpty() || poll != null) {
       return EACH_TICK;
     }
@@ -380,6 +403,13 @@ public final class SettingsRecorder implements GroupPart {
 
   @Override
   public void stop() {
+    closePoll();
+    if (hooks.facts != null) {
+      hooks.facts.stop();
+    }
+  }
+
+  private void closePoll() {
     if (poll != null) {
       poll.close();
       poll = null;

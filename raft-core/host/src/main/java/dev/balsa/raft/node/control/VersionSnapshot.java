@@ -5,13 +5,16 @@ import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.request.SnapshotAsk;
 import dev.balsa.raft.node.sched.RequestGate;
 import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.spi.MachineFacts;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Takes a snapshot when the application version has risen. An older binary then fails in its start
- * call, instead of later, when it replays the version entry.
+ * call, instead of later, when it replays the version entry. It also takes one when the group's
+ * facts have changed, so that no start or new member meets the old ones.
  *
  * <p><b>Threads.</b> The loop's alone.
  */
@@ -19,23 +22,38 @@ import org.jspecify.annotations.NullMarked;
 public final class VersionSnapshot implements GroupPart {
   private final MachineControl control;
   private final Consumer<SnapshotAsk> snapshots;
-  private int stored;
+  private final @Nullable MachineFacts facts;
 
-  public VersionSnapshot(MachineControl control, Consumer<SnapshotAsk> snapshots) {
+  /** Whether this member may run with facts that the group has yet to record. */
+  private final boolean awaitsFacts;
+
+  private int stored;
+  private long storedFacts;
+
+  public VersionSnapshot(
+      MachineControl control, Consumer<SnapshotAsk> snapshots, boolean isAccepting) {
     this.control = control;
     this.snapshots = snapshots;
     this.stored = control.version();
+    this.facts = control.facts().orElse(null);
+    this.awaitsFacts = facts != null && isAccepting;
+    this.storedFacts = factsChangedAt();
+  }
+
+  private long factsChangedAt() {
+    return facts == null ? 0 : facts.changedAt();
   }
 
   @Override
   public boolean hasWork() {
-    return stored < control.supportedVersion();
+    return stored < control.supportedVersion() || awaitsFacts;
   }
 
   @Override
   public void beforeTick() {
-    if (control.version() > stored) {
+    if (control.version() > stored || factsChangedAt() > storedFacts) {
       stored = control.version();
+      storedFacts = factsChangedAt();
       RequestGate own = new RequestGate(1, 0);
       if (own.maybeEnter(0)) {
         snapshots.accept(new SnapshotAsk(own, new CompletableFuture<>()));

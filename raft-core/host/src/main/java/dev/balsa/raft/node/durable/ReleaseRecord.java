@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.durable;
 
+import static dev.balsa.raft.model.GatedFeature.RECORDED_FACTS;
+
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.sched.HostLogger;
+import dev.balsa.raft.release.BuildMisfit;
 import dev.balsa.raft.release.ReleaseId;
 import dev.balsa.raft.release.WrongBuildException;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.spi.MachineFacts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
@@ -26,6 +31,9 @@ import org.slf4j.LoggerFactory;
  * Remembers which release a replica runs at its group's application version, in a file beside the
  * database and in each checkpoint, and refuses a build that has another. Two builds of one version
  * could apply a command differently. The file is not replicated, and a missing one proves nothing.
+ *
+ * <p>From feature level 9 on, the {@link MachineFacts} replace the file beside the database. The
+ * one in a checkpoint lets a member refuse that before it has replaced its own database.
  *
  * <p><b>Threads.</b> As {@link DurableMachine}.
  */
@@ -61,6 +69,9 @@ final class ReleaseRecord {
 
   private long generation;
 
+  /** Whether the facts have replaced the file. */
+  private boolean isReplaced;
+
   ReleaseRecord(
       HostContext context, long group, DurableStateMachine<?> machine, MachineDirectory files) {
     this.context = context;
@@ -72,6 +83,13 @@ final class ReleaseRecord {
             .filter(each -> each.runsPreviousRelease() && context.options.checkRelease())
             .orElse(null);
     context.state.wrongBuilds.remove(group);
+    if (context.options.checkRelease()) {
+      Consumer<String> onRefusal = finding -> context.state.wrongBuilds.put(group, finding);
+      machine
+          .machineControl()
+          .flatMap(MachineControl::facts)
+          .ifPresent(facts -> facts.enforce(context.options.acceptRelease(), onRefusal));
+    }
   }
 
   /**
@@ -80,7 +98,7 @@ final class ReleaseRecord {
    * @param isNewService whether the host founds this group, and has no database yet
    */
   void requireKeepable(boolean isNewService) throws IOException {
-    ReleaseId own = control == null ? null : control.releaseAt(control.supportedVersion());
+    ReleaseId own = control == null ? null : releaseOf(control, control.supportedVersion());
     if (own == null || !own.hasFolder()) {
       return;
     } else if (isNewService) {
@@ -95,7 +113,10 @@ final class ReleaseRecord {
   /** Checks the build against the database that has been opened at this index. */
   void requireFitsDatabase(long index) throws IOException {
     Stored stored = read(file, index);
-    if (stored != null && control != null && stored.version == control.version()) {
+    if (stored != null
+        && control != null
+        && stored.version == control.version()
+        && !hasFacts(control, index)) {
       requireFit(control, stored, OWN_DATA);
     }
   }
@@ -135,21 +156,18 @@ final class ReleaseRecord {
   }
 
   private void requireFit(MachineControl build, Stored stored, String who) throws IOException {
-    String finding = misfit(build, stored, who);
-    if (finding == null) {
-      return;
+    BuildMisfit misfit = misfit(build, stored);
+    if (misfit != null && !isAccepted(build, stored)) {
+      context.state.wrongBuilds.put(group, misfit.finding(who));
+      throw new WrongBuildException(misfit.refusal(who, acceptableHash(build, stored)));
+    } else if (misfit != null) {
+      LOG.warn("group {}: {}; node.accept-release lets it start", group, misfit.finding(who));
     }
-    String named = acceptableHash(build, stored);
-    if (named.isEmpty()) {
-      throw refusal(stored, finding, "", null);
-    } else if (!context.options.acceptRelease().equals(named)) {
-      String override =
-          " Only if the others already run this build, the group has halted or the deployed jar is lost, start this build once with --node.accept-release=%s. Then run 'balsa-admin check'.";
-      ReleaseId own = releaseOf(build, stored.version);
-      String libraries = own == null ? "" : own.adviceOnLibraries(stored.release);
-      throw refusal(stored, finding, libraries + override.formatted(named), null);
-    }
-    LOG.warn("group {}: {}; node.accept-release lets it start", group, finding);
+  }
+
+  private boolean isAccepted(MachineControl build, Stored stored) {
+    String accepted = context.options.acceptRelease();
+    return !accepted.isEmpty() && accepted.equals(acceptableHash(build, stored));
   }
 
   /** The value of node.accept-release that lets this build start; empty if none does. */
@@ -163,7 +181,8 @@ final class ReleaseRecord {
   }
 
   private static @Nullable ReleaseId releaseOf(MachineControl build, int version) {
-    return version > build.supportedVersion() ? null : build.releaseAt(version);
+    String id = version > build.supportedVersion() ? null : build.releaseAt(version);
+    return id == null ? null : ReleaseId.parse(id);
   }
 
   /**
@@ -175,54 +194,64 @@ final class ReleaseRecord {
     if (stored == null || control == null) {
       return;
     }
-    String finding = misfit(control, stored, OWN_DATA);
-    String accepted = context.options.acceptRelease();
-    if (finding != null
-        && (accepted.isEmpty() || !accepted.equals(acceptableHash(control, stored)))) {
-      throw refusal(
-          stored, finding, " This build also fails with: " + failure.getMessage() + ".", failure);
+    BuildMisfit misfit = misfit(control, stored);
+    if (misfit != null && !isAccepted(control, stored)) {
+      context.state.wrongBuilds.put(group, misfit.finding(OWN_DATA));
+      throw new WrongBuildException(
+          misfit.refusal(OWN_DATA, "") + ". This build also fails with: " + failure.getMessage(),
+          failure);
     }
   }
 
   /** Null if the build has the stored release, or cannot be hashed. */
-  private static @Nullable String misfit(MachineControl build, Stored stored, String who) {
+  private static @Nullable BuildMisfit misfit(MachineControl build, Stored stored) {
     ReleaseId own = releaseOf(build, stored.version);
-    if (own != null && own.fits(stored.release)) {
-      return null;
-    }
-    String has =
-        own == null
-            ? "no code for that version"
-            : "the release %s for that version, which differs in %s"
-                .formatted(own.hash(), own.describeDifferences(stored.release));
-    return "%s the release %s at application version %s, but this build has %s"
-        .formatted(who, stored.release.hash(), stored.version, has);
+    return own != null && own.fits(stored.release)
+        ? null
+        : new BuildMisfit(stored.version, stored.release, own);
   }
 
-  private IOException refusal(
-      Stored stored, String finding, String more, @Nullable Exception cause) {
-    context.state.wrongBuilds.put(group, finding);
-    return new WrongBuildException(
-        "%s. Start the jar that the other members run. To deploy new code, run 'balsa-admin keep-release %s DEPLOYED_JAR' in the project, and build again.%s This member's data is kept (see docs/4-operate/runbook.md#wrong-build)"
-            .formatted(finding, stored.version, more),
-        cause);
+  private static boolean isAtLevelOfFacts(MachineControl build) {
+    return !build.settingsControl().orElseThrow().lacksFeatureLevel(RECORDED_FACTS.level());
+  }
+
+  private static boolean hasFacts(MachineControl build, long index) {
+    return isAtLevelOfFacts(build)
+        && build.facts().orElseThrow().state(index) != MachineFacts.State.MISSING;
   }
 
   /** The database has been opened or replaced, and is at this index. */
   void onReplaced(long index) {
     version = 0;
+    isReplaced = false;
     // An empty member has run nothing, and must accept the group's build after a wrong one.
-    store(index == 0 ? null : lineAt(index));
+    if (index == 0 || control == null) {
+      store(null);
+    } else {
+      onApplied(index);
+    }
   }
 
   /** Updates the file after a raise, or in a new founding. */
   void onApplied(long index) {
-    if (control != null
-        && (version != control.version() || generation != Founding.generationOf(index))
-        && !control.isReleaseProvisional()) {
-      version = control.version();
+    if (control == null || isReplaced) {
+      return;
+    } else if (isAtLevelOfFacts(control)) {
+      // Until the facts are recorded, the file of level 8 stays as it is.
+      isReplaced = hasFacts(control, index);
+      if (isReplaced) {
+        store(null);
+      }
+    } else if (!control
+            .settingsControl()
+            .orElseThrow()
+            .lacksFeatureLevel(RECORDED_FACTS.level() - 1)
+        && (version != control.version() || generation != Founding.generationOf(index))) {
+      // A new group that has not logged its level yet may never need the file.
+      String line = lineAt(index);
+      version = control.isReleaseProvisional() ? 0 : control.version();
       generation = Founding.generationOf(index);
-      store(lineAt(index));
+      store(line);
     }
   }
 
@@ -231,7 +260,7 @@ final class ReleaseRecord {
     if (control == null || control.isReleaseProvisional()) {
       return null;
     }
-    ReleaseId id = control.releaseAt(control.version());
+    ReleaseId id = releaseOf(control, control.version());
     if (id == null || id.jarHash().isEmpty()) {
       return null;
     }

@@ -48,6 +48,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Everything that clients of this member ask of one group, on its way to the core and back.
@@ -179,7 +180,7 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
   private void onProposal(Proposal<R> proposal) {
     proposal.deadline = group.ticks() + requestTicks;
     expect(proposal.deadline);
-    Refusal obstacle = group.refusalOf(Use.PROPOSE);
+    Refusal obstacle = refusalOf(Use.PROPOSE, proposal.isInternal);
     if (obstacle != null) {
       endings.refuse(proposal, obstacle);
     } else {
@@ -187,12 +188,21 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
     }
   }
 
+  /** An odd member needs its own checks to return, and the operator needs to see its rows. */
+  private @Nullable Refusal refusalOf(Use use, boolean isInternal) {
+    Refusal refusal = group.refusalOf(use);
+    return refusal != null && isInternal && group.condition().refusing(use) == Limit.ODD
+        ? null
+        : refusal;
+  }
+
   private void onRead(Read<?> read) {
     read.deadline = group.ticks() + requestTicks;
     expect(read.deadline);
     // A message or request of this iteration may have changed the core.
     group.health().observe(core);
-    Refusal obstacle = group.refusalOf(read.isLocal ? Use.LOCAL_READ : Use.READ);
+    Use use = read.isLocal ? Use.LOCAL_READ : Use.READ;
+    Refusal obstacle = refusalOf(use, read.isForBackup);
     if (obstacle != null) {
       endings.end(() -> read.refuse(obstacle));
     } else if (read.isForBackup && group.condition().has(Limit.NOT_FOUNDED)) {
@@ -215,6 +225,7 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
             .with(Limit.REMOVED, false)
             .with(Limit.DISK_BEHIND, false)
             .with(Limit.APPLY_BEHIND, false)
+            .with(Limit.ODD, false)
             .refusing(Use.READ);
     Refusal obstacle = group.health().refusal(limit, 0);
     if (obstacle != null) {
@@ -489,7 +500,7 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
   /** It is this tick; of those before it some may not have been told. */
   @Override
   public void onTick(long now) {
-    Refusal obstacle = lines.isEmpty() ? null : group.refusalOf(Use.PROPOSE);
+    Refusal obstacle = lines.isEmpty() ? null : refusalOf(Use.PROPOSE, /* isInternal= */ true);
     if (obstacle != null) {
       lines.refuseAll(obstacle);
     }

@@ -180,5 +180,11 @@ public final class Undo {
                       .collect(Collectors.joining(System.lineSeparator())),
                   changeList));
     }
+    // If such a result is an id, the commands that name it now act on another row.
+    if (comparison.ids.warning().isPresent() && !options.acceptsChanges()) {
+      throw unsuitable(
+          "later commands now have other results than their callers got, so no backup is written. Read %s, and repeat with --accept-changes if none of those results is an id that a later command names"
+              .formatted(changeList));
+    }
   }
 }

@@ -4,6 +4,7 @@ package dev.balsa.raft.node.snapshot;
 import static dev.balsa.raft.model.GatedFeature.ANY_STRING_IN_STATE;
 
 import dev.balsa.raft.health.UnencodableState;
+import dev.balsa.raft.health.UnencodableState.Remedy;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Ready;
 import dev.balsa.raft.model.Refusal;
@@ -29,6 +30,7 @@ import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.node.snapshot.SnapshotSchedule.Reason;
 import dev.balsa.raft.node.storage.LogBudget;
 import dev.balsa.raft.node.storage.LogWorker;
+import dev.balsa.raft.spi.CheckControl;
 import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.StateMachine;
@@ -287,7 +289,7 @@ public final class GroupSnapshots implements GroupPart {
     UnencodableState cause = unencodable;
     MachineControl control = machine.control();
     return cause != null
-        && cause.needsFeatureLevel
+        && cause.remedy == Remedy.FEATURE_LEVEL
         && control != null
         && control
             .settingsControl()
@@ -359,6 +361,11 @@ public final class GroupSnapshots implements GroupPart {
     // Until the last record is durable the snapshot before it stays, and the disk need not have
     // space for a third.
     if (isTaking || fetcher.isFetching() || cleaner.isRecording()) {
+      return;
+    }
+    // It would store a replay that may yet prove to be wrong. The next batch asks again.
+    MachineControl control = machine.control();
+    if (control != null && control.checks().filter(CheckControl::isExpecting).isPresent()) {
       return;
     }
     if (!isStateSuspect() && maybeDefer(why)) {

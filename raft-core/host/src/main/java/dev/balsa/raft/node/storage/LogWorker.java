@@ -539,6 +539,7 @@ public final class LogWorker extends WorkerAgent {
   private void close() {
     isClosed = true;
     try {
+      context.directory.storeResults();
       context.storage.close();
     } catch (IOException | RuntimeException e) {
       context.state.fail("the log could not be closed", e);

@@ -57,7 +57,7 @@ public final class MigrationReview {
     Map.Entry<Integer, String> next = unsupported.higherEntry(current);
     return next == null || next.getKey() > target
         ? null
-        : "the migration %s is not SQL and would be skipped; replace it with a .sql file"
+        : "the migration %s is not SQL and would be skipped; replace it with a .sql file, or delete it if it has never run"
             .formatted(next.getValue());
   }
 

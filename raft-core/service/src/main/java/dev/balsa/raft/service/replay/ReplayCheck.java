@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service.replay;
 
+import dev.balsa.raft.spi.CheckControl;
+import dev.balsa.raft.spi.CheckControl.Effects;
 import java.time.temporal.Temporal;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +17,9 @@ import org.jspecify.annotations.Nullable;
  * object. A rollback does not undo Java fields, so a machine that depends on them would store
  * something other than what its clients were told.
  *
- * <p>It keeps one checksum of 4 bytes for each entry since the log's snapshot.
+ * <p>It keeps one checksum of 4 bytes for each entry since the log's snapshot, and for some before
+ * it. Members compare {@linkplain Effects sums of them}, and store one at a clean stop, so the
+ * checksum of a result must never change.
  *
  * <p><b>Threads.</b> The one that applies commands.
  */
@@ -20,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 public final class ReplayCheck {
   /** When so many follow the snapshot, the older half is forgotten. */
   public static final int MAX_ENTRIES = 1 << 20;
+
+  /** So many before the snapshot are kept, because the members may not have compared them yet. */
+  private static final int UNCOMPARED_ENTRIES = 1 << 15;
 
   private static final int UNKNOWN = 0;
 
@@ -32,6 +42,9 @@ public final class ReplayCheck {
   private int[] checksums = {};
 
   private long first;
+  private long last;
+  private long snapshot;
+  private long earlierSnapshot;
   private boolean hasDiffered;
 
   /** A sum, because the order of a command's writes may vary without any effect on the state. */
@@ -46,14 +59,22 @@ public final class ReplayCheck {
   private long failedWrite;
   private boolean isFailedWriteRepeated;
 
-  /** Keeps only the entries between these indexes. */
+  /** Keeps the entries between these indexes, and no later ones. */
   public void keep(long after, long before) {
     isOn = true;
     if (failedIndex >= before) {
       failedIndex = 0;
     }
-    int from = offsetOf(after + 1);
-    int to = Math.max(from, offsetOf(before));
+    if (after != snapshot) {
+      earlierSnapshot = Math.min(snapshot, after);
+      snapshot = after;
+    }
+    last = Math.min(last, before - 1);
+    int from = offsetOf(Math.max(earlierSnapshot, after - UNCOMPARED_ENTRIES) + 1);
+    retain(from, Math.max(from, offsetOf(before)));
+  }
+
+  private void retain(int from, int to) {
     if (from > 0 || to < checksums.length) {
       checksums = Arrays.copyOfRange(checksums, from, to);
       first += from;
@@ -117,7 +138,7 @@ public final class ReplayCheck {
     if (!isOn || (index < first && checksums.length > 0)) {
       return;
     }
-    int checksum = (int) mix(sum) | 1;
+    int checksum = checksum();
     int offset = slotOf(index);
     hasDiffered =
         (checksums[offset] != UNKNOWN && checksums[offset] != checksum)
@@ -128,11 +149,46 @@ public final class ReplayCheck {
               .formatted(index));
     }
     checksums[offset] = checksum;
+    last = index;
+  }
+
+  private int checksum() {
+    return (int) mix(sum) | 1;
+  }
+
+  /** What the current entry, which has this index, adds to the hash of {@link Effects}. */
+  public long effect(long index) {
+    return effectOf(index, checksum());
+  }
+
+  private static long effectOf(long index, int checksum) {
+    return checksum == UNKNOWN ? 0 : mix(mix(index) + checksum);
+  }
+
+  /** Null unless it has all of these entries. */
+  public @Nullable Effects effectsOf(long from, long to) {
+    if (from < first || to > last || from > to || to - first >= checksums.length) {
+      return null;
+    }
+    long hash = 0;
+    for (long index = from; index <= to; index++) {
+      hash += effectOf(index, checksums[(int) (index - first)]);
+    }
+    return new Effects(from, to, hash);
+  }
+
+  /** See {@link CheckControl#effectsAfter}. */
+  public List<Effects> effectsAfter(long index) {
+    List<Effects> ranges = new ArrayList<>();
+    for (long count = last - Math.max(index, first - 1); count > 0; count /= 2) {
+      Optional.ofNullable(effectsOf(last - count + 1, last)).ifPresent(ranges::add);
+    }
+    return ranges;
   }
 
   private int slotOf(long index) {
     if (index - first >= MAX_ENTRIES) {
-      keep(index - MAX_ENTRIES / 2, Long.MAX_VALUE);
+      retain(offsetOf(index - MAX_ENTRIES / 2 + 1), checksums.length);
     }
     if (checksums.length == 0) {
       first = index;

@@ -4,6 +4,7 @@ package dev.balsa.raft.service.snapshot;
 import static dev.balsa.raft.model.GatedFeature.ANY_STRING_IN_STATE;
 
 import dev.balsa.raft.health.UnencodableState;
+import dev.balsa.raft.health.UnencodableState.Remedy;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.NullMarked;
@@ -123,6 +124,7 @@ public final class StateScope {
         needsFeatureLevel
             ? " has an unpaired surrogate, which needs feature level " + ANY_STRING_IN_STATE.level()
             : " makes its codec throw " + thrown.getClass().getName();
-    return new UnencodableState(path + cause, needsFeatureLevel);
+    return new UnencodableState(
+        path + cause, needsFeatureLevel ? Remedy.FEATURE_LEVEL : Remedy.NONE);
   }
 }
