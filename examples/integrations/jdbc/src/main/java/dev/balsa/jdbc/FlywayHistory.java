@@ -13,8 +13,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.zip.CRC32;
 import org.jspecify.annotations.NullMarked;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Compares a machine's migrations with those that Flyway has run on an imported file. The file
@@ -22,8 +20,6 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 final class FlywayHistory {
-  private static final Logger LOG = LoggerFactory.getLogger(JdbcMachine.class);
-
   /** An application can give the table another name. */
   private static final String TABLES =
       "SELECT name FROM sqlite_master t WHERE type = 'table' AND rootpage > 0 AND (lower(name) = 'flyway_schema_history'"
@@ -97,10 +93,9 @@ final class FlywayHistory {
               .formatted(table, repeated));
     }
     if (!doubtful.isEmpty()) {
-      LOG.warn(
-          "the imported table {} lists the versions {}, and the next raise runs this machine's migrations with the same numbers. Before you raise, delete each migration whose change the file already has",
-          table,
-          doubtful);
+      throw new SQLException(
+          "its table %s lists the versions %s, and a raise would run this machine's migrations with the same numbers. Delete each migration whose change the file already has. If it has none of them, drop that table in a copy of the file, and import the copy"
+              .formatted(table, doubtful));
     }
   }
 

@@ -139,26 +139,6 @@ final class H2Functions {
     return null;
   }
 
-  /** A date field that follows the locale, in a spelling that {@link #localInput} does not know. */
-  static @Nullable String unrefusedLocalField(SqlText text) {
-    for (int i = 0; i < text.size(); i++) {
-      String call = text.call(i);
-      if (isDateFieldFunction(call)) {
-        // A literal can have a prefix and several parts, as in N'WE' 'EK'.
-        StringBuilder literal = new StringBuilder();
-        for (int k = i + 2; k < text.size() && !text.isAny(k, "FROM", ",", ")"); k++) {
-          literal.append(text.string(k));
-        }
-        String field = literal.isEmpty() ? text.name(i + 2) : literal.toString();
-        if ((field.equals("DOW") && call.equals("EXTRACT"))
-            || (BY_LOCALE.contains(field) && !field.equals(text.nameOrString(i + 2)))) {
-          return call + "(" + field + ")";
-        }
-      }
-    }
-    return null;
-  }
-
   private static boolean isDateFieldFunction(String call) {
     return Set.of("EXTRACT", "DATE_TRUNC", "DATEDIFF", "TIMESTAMPDIFF").contains(call);
   }

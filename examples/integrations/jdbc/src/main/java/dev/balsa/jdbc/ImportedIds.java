@@ -46,19 +46,22 @@ final class ImportedIds {
       try (Sql scratch = SqliteSchemaCopy.newDatabase()) {
         schema.runFrom(0, scratch);
         report(findingsIn(tablesOf(scratch)));
-        warnOfTriggers(scratch);
+        checkTriggers(scratch);
       }
     }
   }
 
-  /** They are not refused, because one that only derives rows from the current ones is safe. */
-  private static void warnOfTriggers(Sql sql) throws SQLException {
+  /** One that counts or logs changes would see other inserts on each member. */
+  private void checkTriggers(Sql sql) throws IOException, SQLException {
     for (String trigger : sql.strings("SELECT sql FROM sqlite_master WHERE type = 'trigger'")) {
       String table = StepRules.tableOfWritingTrigger(SqlText.of(trigger, /* isH2= */ false));
-      if (!table.isEmpty()) {
-        LOG.warn(
-            "a trigger on {} also fires in the import. If it counts or logs changes, the replicas will differ; add it in a migration after the move",
-            table);
+      String finding =
+          "a trigger on %s would also fire in the import, of a snapshot at another index on each member; add it in a migration after the move"
+              .formatted(table);
+      if (!table.isEmpty() && refuses) {
+        throw new IOException(finding + ". Nothing was imported, and the old machine still starts");
+      } else if (!table.isEmpty()) {
+        LOG.warn("{}", finding);
       }
     }
   }

@@ -53,7 +53,6 @@ import org.slf4j.LoggerFactory;
 public final class MigrationFiles {
   private static final Logger LOG = LoggerFactory.getLogger(MigrationFiles.class);
   private static final Pattern NAME = Pattern.compile("V0*([1-9]\\d{0,9})(__.*)?\\.(?i:sql)");
-  private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{[^{}\\p{Cc}]{1,100}}");
 
   /** The groups are the whole part of the version and the rest. A nested class does not match. */
   private static final Pattern PROGRAM =
@@ -162,7 +161,7 @@ public final class MigrationFiles {
 
   private static void warnOfPlaceholders(Script script) {
     List<String> found =
-        PLACEHOLDER
+        SchemaMistakes.PLACEHOLDER
             .matcher(script.text)
             .results()
             .map(MatchResult::group)

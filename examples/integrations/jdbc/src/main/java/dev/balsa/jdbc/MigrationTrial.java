@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -20,9 +21,15 @@ import org.jspecify.annotations.Nullable;
  * @param file the database's file, beside which H2 writes a temporary one
  */
 @NullMarked
-record MigrationTrial(SqlDatabase database, Sql original, Path file) {
+record MigrationTrial(SqlDatabase database, SchemaMistakes mistakes, Sql original, Path file) {
   /** Why the migrations fail; null if they do not. Throws if the trial itself fails. */
   @Nullable String failureOf(List<Migration> migrations) throws IOException, SQLException {
+    String placeholder =
+        mistakes.placeholderIn(
+            migrations.stream().flatMap(it -> it.statements().stream()).toList());
+    if (placeholder != null) {
+      return placeholder;
+    }
     try (Sql copy =
             database.isH2()
                 ? H2Dump.emptyCopy(original, scratch())
@@ -30,11 +37,14 @@ record MigrationTrial(SqlDatabase database, Sql original, Path file) {
         SqlMigration trial = SqlMigration.trial(database, copy)) {
       try {
         Set<String> unwritable = unwritableTables(copy).keySet();
+        List<String> keys = mistakes.generatedKeysIn(copy);
         trial.run(migrations);
         database.checkSchema(copy, file);
         Map<String, String> broken = unwritableTables(copy);
         broken.keySet().removeAll(unwritable);
-        return broken.values().stream().findFirst().orElse(null);
+        Stream<String> newKeys =
+            mistakes.generatedKeysIn(copy).stream().filter(key -> !keys.contains(key));
+        return Stream.concat(newKeys, broken.values().stream()).findFirst().orElse(null);
       } catch (RejectedException e) {
         // CREATE TABLE AS SELECT can violate a constraint just because the tables are empty.
         return trial.hasFilledRows() ? null : e.getMessage();

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +36,7 @@ final class RecordMapper<T> implements RowMapper<T> {
 
   /** The type is boxed and without its Optional. Only a component with Since has a default. */
   private record Component(
-      String name, Class<?> type, boolean isOptional, @Nullable Object absent) {}
+      String name, Class<?> type, boolean isOptional, int since, @Nullable Object absent) {}
 
   private final List<Component> components = new ArrayList<>();
   private final Constructor<T> constructor;
@@ -54,7 +55,13 @@ final class RecordMapper<T> implements RowMapper<T> {
           && optional.getActualTypeArguments()[0] instanceof Class<?> element) {
         boxed = element;
       }
-      components.add(new Component(each.getName(), boxed, isOptional, hasDefault ? absent : null));
+      components.add(
+          new Component(
+              each.getName(),
+              boxed,
+              isOptional,
+              since == null ? 1 : since.value(),
+              hasDefault ? absent : null));
     }
     constructor = type.getDeclaredConstructor(parameters.toArray(Class<?>[]::new));
     if (!constructor.trySetAccessible()) {
@@ -66,11 +73,15 @@ final class RecordMapper<T> implements RowMapper<T> {
 
   @Override
   public T map(ResultSet row) throws SQLException {
-    return forColumns(row.getMetaData()).map(row);
+    return forColumns(row.getMetaData(), () -> 1).map(row);
   }
 
-  /** Matches the names for one result. It is not cached, because a migration changes SELECT *. */
-  RowMapper<T> forColumns(ResultSetMetaData result) throws SQLException {
+  /**
+   * Matches the names for one result. It is not cached, because a migration changes SELECT *.
+   *
+   * @param version the application version; a component of a later one may lack its column
+   */
+  RowMapper<T> forColumns(ResultSetMetaData result, IntSupplier version) throws SQLException {
     List<String> labels = new ArrayList<>();
     for (int column = 1; column <= result.getColumnCount(); column++) {
       labels.add(result.getColumnLabel(column));
@@ -81,7 +92,8 @@ final class RecordMapper<T> implements RowMapper<T> {
       Component component = components.get(i);
       String key = key(component.name);
       columns[i] = keys.indexOf(key) + 1;
-      if (columns[i] == 0 && component.absent == null) {
+      // After the raise, the default would hide a misspelled name.
+      if (columns[i] == 0 && (component.absent == null || component.since <= version.getAsInt())) {
         throw mismatch(
             component, labels, "no column has its name; select one, or name one with AS");
       } else if (columns[i] != keys.lastIndexOf(key) + 1) {

@@ -24,8 +24,9 @@ public interface RowMapper<T> {
    * Maps columns to the record's components by name, ignoring case, underscores and other columns.
    * A component has a type that a parameter can have, and is an {@code Optional} if its column can
    * be NULL. One with {@link dev.balsa.raft.service.Since} gets its default if its column is
-   * missing. Any other mismatch, or a value that does not fit exactly, fails the query with an
-   * {@link IllegalStateException}. The mapper is cached, and safe for any thread.
+   * missing, until the group has that version. Any other mismatch, or a value that does not fit
+   * exactly, fails the query with an {@link IllegalStateException}. The mapper is cached, and safe
+   * for any thread.
    *
    * @throws IllegalArgumentException if the record's module does not let {@code dev.balsa.jdbc}
    *     call its constructor

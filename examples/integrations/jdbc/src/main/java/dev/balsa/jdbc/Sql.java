@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.IntSupplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -80,7 +81,8 @@ final class Sql implements AutoCloseable {
 
   <T> List<T> query(String text, RowMapper<T> mapper, @Nullable Object... values)
       throws SQLException {
-    return run(text, values, rows(Integer.MAX_VALUE, mapper, UnaryOperator.identity(), null));
+    return run(
+        text, values, rows(Integer.MAX_VALUE, mapper, () -> 1, UnaryOperator.identity(), null));
   }
 
   /** The first column of all rows. */
@@ -90,13 +92,17 @@ final class Sql implements AutoCloseable {
 
   /** Maps the first rows, of which the mapper gets {@code view}. */
   static <T> Execution<List<T>> rows(
-      int limit, RowMapper<T> mapper, UnaryOperator<ResultSet> view, @Nullable QueryGuard guard) {
+      int limit,
+      RowMapper<T> mapper,
+      IntSupplier version,
+      UnaryOperator<ResultSet> view,
+      @Nullable QueryGuard guard) {
     return statement -> {
       try (ResultSet row = statement.executeQuery()) {
         ResultSet shown = view.apply(row);
         RowMapper<T> matched =
             mapper instanceof RecordMapper<T> byName
-                ? byName.forColumns(row.getMetaData())
+                ? byName.forColumns(row.getMetaData(), version)
                 : mapper;
         RowList.CurrentRow<T> mapped =
             () ->

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
-import dev.balsa.raft.health.DatabaseNotes;
-import dev.balsa.raft.spi.MachineContext;
 import java.math.BigDecimal;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -15,42 +13,31 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Warns once of a BigDecimal that a write turns into the text of another number. It is bound as a
+ * Finds a BigDecimal that a write would turn into the text of another number. It is bound as a
  * double, and stored commands depend on that. Not thread-safe.
  */
 @NullMarked
 final class SqliteDecimalCheck {
-  private static final Logger LOG = LoggerFactory.getLogger(JdbcMachine.class);
   private static final int MAX_CACHED = 256;
-  private static final String NAME = "a decimal gains digits as text";
 
-  private final MachineContext context;
   private final Map<String, Set<Integer>> textParameters = new HashMap<>();
-  private boolean hasWarned;
 
-  SqliteDecimalCheck(MachineContext context) {
-    this.context = context;
-  }
-
-  /** Runs its queries on {@code model}, an empty database with the same schema. */
-  void check(Sql model, SqlText write, @Nullable Object[] parameters, @Nullable Object[] values) {
-    for (int i = 0; i < values.length && !hasWarned; i++) {
-      if (values[i] instanceof Double real
-          && unwrap(parameters[i]) instanceof BigDecimal exact
-          && !alwaysSurvives(exact)
-          && changes(model, write.source, i + 1, real, exact)) {
-        hasWarned = true;
-        String advice =
-            "SQLite has turned the BigDecimal in parameter %s of \"%s\" into the text of another number. Bind toPlainString(), or store an integer count of the smallest unit. That changes what a command stores, so switch with a new application version."
-                .formatted(i + 1, write.withoutLiterals());
-        DatabaseNotes.of(context).warnings.put(NAME, advice);
-        LOG.warn("group {}: {}. {}", context.group(), NAME, advice);
-      }
-    }
+  /**
+   * The decimal in a parameter, if the write would change it; otherwise null.
+   *
+   * @param model an empty database with the same schema
+   * @param value what is bound for {@code given}
+   */
+  @Nullable BigDecimal changedAsText(
+      Sql model, SqlText write, int parameter, @Nullable Object given, @Nullable Object value) {
+    return value instanceof Double real
+            && unwrap(given) instanceof BigDecimal exact
+            && !alwaysSurvives(exact)
+            && changes(model, write.source, parameter, real, exact)
+        ? exact
+        : null;
   }
 
   private static @Nullable Object unwrap(@Nullable Object value) {
@@ -77,7 +64,7 @@ final class SqliteDecimalCheck {
           && new BigDecimal(model.strings("SELECT CAST(? AS TEXT)", real).get(0)).compareTo(exact)
               != 0;
     } catch (SQLException e) {
-      return false; // a warning must not decide a result; the write reports its own failure
+      return false; // the text is invalid on every member, and the write reports that
     }
   }
 

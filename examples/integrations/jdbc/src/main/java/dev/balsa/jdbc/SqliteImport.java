@@ -103,6 +103,7 @@ record SqliteImport(Schema schema, List<Migration> pending, boolean isTimed, boo
     try (Sql sql = schema.database().connect(copy);
         Sql model = new Sql(DriverManager.getConnection("jdbc:sqlite::memory:"))) {
       FlywayHistory.requireNotRun(sql, pending);
+      ImportedTimes.requireBindable(sql);
       checkDefinitions(sql);
       Set<String> found = new TreeSet<>(sql.strings(PARTS));
       int done = 0;
@@ -127,7 +128,6 @@ record SqliteImport(Schema schema, List<Migration> pending, boolean isTimed, boo
         throw new SQLException(mismatch(missing));
       }
       checkTables(sql);
-      ImportedTimes.warn(sql);
       sql.update("UPDATE balsa_state SET applied_index = 1");
       sql.commit();
     }

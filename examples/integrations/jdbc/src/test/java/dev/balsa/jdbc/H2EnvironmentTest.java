@@ -3,14 +3,10 @@ package dev.balsa.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.service.Codec;
-import dev.balsa.raft.simulator.Simulation;
 import dev.balsa.raft.simulator.kit.TestMachine;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -142,28 +138,6 @@ class H2EnvironmentTest {
 
   private static final String VIEW = "CREATE VIEW v AS SELECT EXTRACT(DOW FROM d) AS w FROM t";
 
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "EXTRACT(DOW FROM d)",
-        "extract('dow' from d)",
-        "EXTRACT(N'WEEK' FROM d)",
-        "DATEDIFF('WE' 'EK', d, d)",
-        "(SELECT MAX(w) FROM v)"
-      })
-  void aCommandThatUsesALocalFieldGetsAWarningWithTheRemedy(String value) {
-    assertThatThrownBy(() -> run(VIEW, "UPDATE t SET n = " + value))
-        .isInstanceOf(AssertionError.class)
-        .hasMessageContainingAll("the SQL uses ", "ISO_DAY_OF_WEEK");
-  }
-
-  @Test
-  void soDoesAGeneratedColumn() {
-    assertThatThrownBy(
-            () -> run("ALTER TABLE t ADD w INT AS (EXTRACT(DOW FROM d))", "DELETE FROM t"))
-        .hasMessageContaining("the SQL uses EXTRACT(DOW)");
-  }
-
   @Test
   void isoFieldsAndAViewThatNoCommandReadsAreAccepted() {
     try (var test = TestMachine.start(Codec.STRING, () -> new Days(VIEW)).failOnWarnings()) {
@@ -173,47 +147,7 @@ class H2EnvironmentTest {
   }
 
   private static final String ZONED = "CREATE TABLE z (seen TIMESTAMP WITH TIME ZONE";
-  private static final String CHECK = ZONED + " CHECK (seen >= DATE '2024-01-01'))";
-  private static final String ZONE_WARNING = "the schema depends on the time zone";
   private static final String WRITE = "INSERT INTO t (n) VALUES (1)";
-
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        CHECK,
-        ZONED + " CHECK (seen >= '2024-01-01 00:00:00'))",
-        ZONED + " DEFAULT TIMESTAMP WITH TIME ZONE '2024-01-01 00:00:00')",
-        ZONED + "); INSERT INTO z VALUES ('2024-01-01 00:00:00')",
-        ZONED + "); CREATE VIEW late AS SELECT * FROM z WHERE seen > DATE '2024-01-01'",
-        "CREATE TABLE z (seen TIMESTAMP); INSERT INTO z VALUES ('2024-01-01 00:00:00Z')"
-      })
-  void aTimeConstantThatFollowsTheZoneGetsAWarningWithTheRemedy(String step) {
-    try (CapturedLog log = new CapturedLog()) {
-      assertThatThrownBy(() -> run(step, WRITE))
-          .hasMessageContainingAll(ZONE_WARNING, "-Duser.timezone=UTC");
-      assertThat(log.lines(ZONE_WARNING, "-Duser.timezone=UTC")).isNotEmpty();
-    }
-    useZone(TimeZone.getTimeZone("UTC"));
-    assertThatThrownBy(() -> run(step, WRITE)).hasMessageContaining(ZONE_WARNING);
-  }
-
-  /** Runs in the JVM of {@link #theRemedyEndsTheWarning}. */
-  public static void main(String[] arguments) {
-    run(CHECK, WRITE);
-  }
-
-  @Test
-  void theRemedyEndsTheWarning() throws Exception {
-    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-    String classPath = System.getProperty("java.class.path");
-    Process jvm =
-        new ProcessBuilder(java, "-Duser.timezone=UTC", "-cp", classPath, getClass().getName())
-            .redirectErrorStream(true)
-            .start();
-    String output = new String(jvm.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertThat(jvm.waitFor()).as(output).isZero();
-    assertThat(output).doesNotContain(ZONE_WARNING);
-  }
 
   @ParameterizedTest
   @ValueSource(
@@ -239,25 +173,5 @@ class H2EnvironmentTest {
         replica.write("INSERT INTO z (seen) VALUES ('2023-12-31 23:30:00Z')"),
         replica.write("INSERT INTO z (seen) VALUES (DEFAULT)"),
         replica.select("SELECT CAST(seen AS VARCHAR) FROM z ORDER BY seen"));
-  }
-
-  @Test
-  void theSimulatorWarnsOfATimeConstant() {
-    useZone(TimeZone.getTimeZone("UTC"));
-    var simulation =
-        Simulation.of(() -> new Days(CHECK), Codec.STRING, random -> WRITE)
-            .failOnWarnings()
-            .seeds(1);
-    assertThatThrownBy(simulation::check).hasMessageContaining(ZONE_WARNING);
-  }
-
-  @Test
-  void theSimulatorWarnsToo() {
-    String insert = "INSERT INTO t (n) VALUES (EXTRACT(DOW FROM DATE '2030-01-01'))";
-    var simulation =
-        Simulation.of(() -> new Days(VIEW), Codec.STRING, chance -> insert)
-            .failOnWarnings()
-            .seeds(1);
-    assertThatThrownBy(simulation::check).hasMessageContaining("the SQL uses EXTRACT(DOW)");
   }
 }

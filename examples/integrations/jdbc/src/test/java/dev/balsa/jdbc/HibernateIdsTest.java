@@ -5,8 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.service.Codec;
-import dev.balsa.raft.simulator.Simulation;
-import dev.balsa.raft.simulator.SimulationFailure;
+import dev.balsa.raft.simulator.kit.TestMachine;
 import jakarta.persistence.Entity;
 import jakarta.persistence.GeneratedValue;
 import jakarta.persistence.GenerationType;
@@ -63,16 +62,10 @@ class HibernateIdsTest {
   }
 
   @Test
-  @Tag("extended") // it starts Hibernate at every simulated restart
-  void theSimulationFindsPooledIds() {
-    assertThatThrownBy(
-            () -> {
-              Simulation.of(PooledPayments::new, Codec.STRING, chance -> "bob")
-                  .failOnWarnings()
-                  .check();
-            })
-        .isInstanceOf(SimulationFailure.class)
-        .hasMessageContainingAll("opened its database", "on the same machine without faults");
+  void pooledIdsRejectTheirCommand() {
+    try (var test = TestMachine.start(Codec.STRING, PooledPayments::new)) {
+      assertThatThrownBy(() -> test.apply("bob")).hasMessageContaining("ids from a pool");
+    }
   }
 
   @Test

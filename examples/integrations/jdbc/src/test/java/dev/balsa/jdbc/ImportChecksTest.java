@@ -3,6 +3,7 @@ package dev.balsa.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.service.Migration;
@@ -90,19 +91,23 @@ class ImportChecksTest {
   }
 
   @Test
-  void aFailedScriptDoesNotCountAndAnEqualNumberOnlyWarns() throws IOException {
+  void aFailedScriptDoesNotCountAndAnEqualNumberIsRefused() throws IOException {
     record("flyway_schema_history", "2", "V2__other.sql", 1, true);
     record("flyway_schema_history", "3", "V3__clear.sql", 1, false);
-    assertThat(importInto("a", fromFile(2, "V2__clear.sql"), fromFile(3, "V3__clear.sql")))
-        .contains("lists the versions [2]");
+    assertThatThrownBy(
+            () -> importInto("a", fromFile(2, "V2__clear.sql"), fromFile(3, "V3__clear.sql")))
+        .hasMessageContaining("lists the versions [2]");
   }
 
   @Test
   void aBaselineStandsForEarlierVersions() throws IOException {
     record("flyway_schema_history", "3.1", "<< Flyway Baseline >>", null, true);
     plain.sql("ALTER TABLE flyway_schema_history ADD type TEXT DEFAULT 'BASELINE'").update();
-    assertThat(importInto("a", fromFile(2, "V2.sql"), fromFile(3, "V3.sql"), fromFile(4, "V4.sql")))
-        .contains("lists the versions [2, 3]");
+    assertThatThrownBy(
+            () ->
+                importInto(
+                    "a", fromFile(2, "V2.sql"), fromFile(3, "V3.sql"), fromFile(4, "V4.sql")))
+        .hasMessageContaining("lists the versions [2, 3]");
   }
 
   static Stream<List<?>> times() {
@@ -124,14 +129,15 @@ class ImportChecksTest {
 
   @ParameterizedTest
   @MethodSource("times")
-  void theLoggedUpdateMakesOldRowsMatch(List<?> values) throws IOException {
+  void theUpdateInTheRefusalMakesOldRowsMatch(List<?> values) throws IOException {
     values.forEach(
         value -> plain.sql("INSERT INTO t VALUES (?, '09:30 at the gate')").param(value).update());
-    String warning = importInto("before");
-    assertThat(warning)
-        .hasLineCount(1)
-        .contains("t.the @ time holds " + values.get(0).getClass().getSimpleName());
-    String update = warning.substring(warning.indexOf("UPDATE ")).strip();
+    String refusal = catchThrowable(() -> importInto("before")).getMessage();
+    assertThat(refusal).contains("-- " + values.get(0).getClass().getSimpleName());
+    String update = refusal.substring(refusal.indexOf("UPDATE "), refusal.indexOf("; -- "));
+    plain.sql("CREATE TABLE keep_times_as_text (x)").update();
+    assertThat(importInto("kept")).isEmpty();
+    plain.sql("DROP TABLE keep_times_as_text").update();
     plain.sql(update).update();
     plain.sql(update).update();
     // It is also allowed as a migration.

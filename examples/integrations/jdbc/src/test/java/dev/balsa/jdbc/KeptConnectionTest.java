@@ -72,6 +72,13 @@ class KeptConnectionTest {
     group.close();
   }
 
+  @Test
+  void atLevelNineJdbiBeginsNoTransactionOnAConnectionThatWasLeftOff() throws IOException {
+    open(9, TURN_OFF);
+    assertThatThrownBy(() -> run(connection -> Jdbi.open(connection).useTransaction(handle -> {})))
+        .hasStackTraceContaining("within one call");
+  }
+
   private String run(Use use) {
     return group.run(layer -> layer.run(use));
   }

@@ -40,6 +40,17 @@ class LazyProxyTest {
     return failure == null ? "paid" : failure;
   }
 
+  @Test
+  void atLevelNineJdbiOnTheProxyIsRejected() throws IOException {
+    try (var group = groupAtLevelFive()) {
+      group.append(Replica.Log.level(9));
+      assertThat(group.run(source -> pay("spring", source, "bob"))).isEqualTo("paid");
+      group.restartOne();
+      assertThat(group.run(source -> pay("jdbi", source, "eve")))
+          .contains("refused-sql: a LazyConnectionDataSourceProxy");
+    }
+  }
+
   /** JDBI starts no transaction while auto-commit seems off, as the warning says. */
   @ParameterizedTest
   @CsvSource({"spring, rolled-back", "mybatis, rolled-back", "jdbi, UnknownPayee"})

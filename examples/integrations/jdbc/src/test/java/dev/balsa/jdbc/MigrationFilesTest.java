@@ -160,9 +160,12 @@ class MigrationFilesTest {
   }
 
   @Test
-  void aNewGroupPassesAJavaMigrationAndCanBeRaisedLater() throws IOException {
-    write("app/db/V2__Copy.class", "");
+  void aNewGroupIsRefusedUntilItsJavaMigrationIsGone() throws IOException {
+    Path java = write("app/db/V2__Copy.class", "");
     write("app/db/V3__items.sql", "CREATE TABLE items (name TEXT)");
+    assertThatThrownBy(() -> TestMachine.start(Codec.STRING, release()))
+        .hasStackTraceContaining("V2__Copy.class is not SQL and would be skipped");
+    Files.delete(java);
     try (var test = TestMachine.start(Codec.STRING, release())) {
       assertThat(test.apply("INSERT INTO items VALUES ('tea')")).isEqualTo(1);
       write("app/db/V4__add.sql", "ALTER TABLE items ADD size INT");
@@ -258,6 +261,7 @@ class MigrationFilesTest {
     jar("app/BOOT-INF/lib/library.jar", "library");
     copyClass(Application.class);
     copyClass(MigrationFiles.class);
+    copyClass(SchemaMistakes.class);
     copyClass(Migration.class);
     copyClass(Migration.Source.class);
     Files.copy(jarOf(Logger.class), directory.resolve("app/BOOT-INF/lib/slf4j-api.jar"));

@@ -13,6 +13,7 @@ import java.time.LocalDate;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -36,6 +37,23 @@ class RecordMapperTest {
       @Since(2) Optional<LocalDate> t) {}
 
   @TempDir Path directory;
+
+  @Test
+  @Tag("slow")
+  void aMisspelledColumnFailsAfterTheRaise() throws Exception {
+    Migration add = Migration.sql(2, "ALTER TABLE t ADD COLUMN shiped INT DEFAULT 7");
+    var machine = new Scripted(SqlDatabase.sqlite(), List.of(TABLE), add);
+    var group = SoleMember.start(directory, machine, options -> {});
+    try (var node = group.node()) {
+      group.execute("INSERT INTO t (on_hand) VALUES (3)").get();
+      assertThat(node.applicationVersion()).isEqualTo(2);
+      assertThatThrownBy(
+              () ->
+                  node.read(() -> machine.query("SELECT * FROM t", RowMapper.of(Stock.class)))
+                      .get())
+          .hasMessageContaining("cannot read Stock.shipped from the columns");
+    }
+  }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})

@@ -3,6 +3,7 @@ package dev.balsa.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Migration;
@@ -78,6 +79,15 @@ class SimulatedRebuildTest {
         .fromVersion(1);
   }
 
+  private static List<String> failuresOf(TypedSimulation<?, ?, ?> simulation) {
+    return catchThrowable(simulation::checkWithoutFaults)
+        .getMessage()
+        .lines()
+        .filter(line -> line.contains(LOSES) && !line.contains(".allow("))
+        .map(line -> line.substring(line.indexOf(LOSES)))
+        .toList();
+  }
+
   private static List<String> warningsOf(TypedSimulation<?, ?, ?> simulation) {
     return simulation.checkWithoutFaults().warnings().stream()
         .map(warning -> warning.lines().findFirst().orElseThrow())
@@ -88,13 +98,17 @@ class SimulatedRebuildTest {
   void eachForgottenColumnAndIndexIsAWarningThatCanBeAllowed() {
     var simulation = simulation(SqlDatabase.sqlite(), SCHEMA, FORGETFUL.formatted("old"));
 
-    assertThat(warningsOf(simulation.allow(LOSES + "values of t.due")))
+    assertThat(failuresOf(simulation.allow(LOSES + "values of t.due")))
         .containsExactly(LOSES + "values of t.id", LOSES + "values of t.n", LOSES + "index by_due");
+    // A lost index alone is advice.
+    assertThat(
+            warningsOf(simulation.allow(LOSES + "values of t.id").allow(LOSES + "values of t.n")))
+        .containsExactly(LOSES + "index by_due");
   }
 
   @Test
   void h2IsCheckedToo() {
-    assertThat(warningsOf(simulation(SqlDatabase.h2(), SCHEMA, FORGETFUL.formatted("id, due"))))
+    assertThat(failuresOf(simulation(SqlDatabase.h2(), SCHEMA, FORGETFUL.formatted("id, due"))))
         .containsExactly(LOSES + "values of T.N", LOSES + "index BY_DUE");
   }
 
@@ -103,7 +117,7 @@ class SimulatedRebuildTest {
     String migration =
         "ALTER TABLE \"t\" RENAME TO gone; CREATE TABLE t (id INTEGER PRIMARY KEY, n, due, old)";
 
-    assertThat(warningsOf(simulation(SqlDatabase.sqlite(), SCHEMA, migration)))
+    assertThat(failuresOf(simulation(SqlDatabase.sqlite(), SCHEMA, migration)))
         .containsExactly(LOSES + "rows of t");
   }
 

@@ -3,13 +3,10 @@ package dev.balsa.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.health.DatabaseNotes;
 import dev.balsa.raft.health.HealthAccess;
-import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.simulator.kit.TestMachine;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Proxy;
-import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Test;
@@ -37,37 +34,20 @@ class SqlEngineTest {
   @CsvSource({"false, SQLite 3.53.4", "true, H2 2.3.232"})
   void aMemberReportsItsEngine(boolean isH2, String engine) {
     SqlDatabase database = isH2 ? SqlDatabase.h2() : SqlDatabase.sqlite();
-    try (CapturedLog log = new CapturedLog();
-        var test = TestMachine.start(Codec.STRING, () -> new Empty(database))) {
+    try (var test = TestMachine.start(Codec.STRING, () -> new Empty(database))) {
       assertThat(HealthAccess.notesOf(test.node()).engine()).as(CHANGED).isEqualTo(engine);
-      assertThat(log.text()).as(CHANGED).doesNotContain("change-the-sql-engine");
     }
   }
 
-  /** A connection that gives the version and the conversion of SQLite 3.51.3. */
-  private static Connection olderSqlite() throws SQLException {
-    Connection real = DriverManager.getConnection("jdbc:sqlite::memory:");
-    InvocationHandler handler =
-        (proxy, method, arguments) ->
-            method.getName().equals("prepareStatement")
-                ? real.prepareStatement(
-                    ((String) arguments[0])
-                        .replace("sqlite_version()", "'3.51.3'")
-                        .replace("1.1 * 3", "3.3"))
-                : method.invoke(real, arguments);
-    return (Connection)
-        Proxy.newProxyInstance(
-            SqlEngineTest.class.getClassLoader(), new Class<?>[] {Connection.class}, handler);
-  }
-
+  /** Groups store this text, and a member with another one stops. */
   @Test
-  void aSqliteThatConvertsDifferentlyIsNamedOnce() throws SQLException {
-    try (CapturedLog log = new CapturedLog();
-        Sql sql = new Sql(olderSqlite())) {
-      assertThat(SqlEngine.identify(SqlDatabase.sqlite(), sql)).isEqualTo("SQLite 3.51.3");
-      SqlEngine.identify(SqlDatabase.sqlite(), sql);
-      assertThat(log.lines("SQLite 3.51.3", "text 3.3,", "change-the-sql-engine")).hasSize(1);
+  void theFactOfSqliteIsItsConversion() throws SQLException {
+    DatabaseNotes notes = new DatabaseNotes();
+    try (Sql sql = new Sql(DriverManager.getConnection("jdbc:sqlite::memory:"))) {
+      SqlEngine.describe(SqlDatabase.sqlite(), sql, notes);
     }
+    assertThat(notes.conversions).as(CHANGED).isEqualTo("SQLite with 1.1 * 3 = 3.3000000000000003");
+    assertThat(notes.usesTimeZone || notes.usesWeek).isFalse();
   }
 
   @ParameterizedTest

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.contract.ManualCluster;
 import dev.balsa.contract.MoveContract;
-import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.HaltedEntry;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Migration;
@@ -180,12 +179,14 @@ abstract class SqlMoveContract extends MoveContract {
         .hasMessageContaining("CONSTRAINT_VIOLATED");
     assertThat(namesOn(3)).isEqualTo("amy,max,zoe");
 
-    try (CapturedLog log = new CapturedLog()) {
-      cluster.stop(3);
-      cluster.start(3, new OnHeap());
-      namesOn(3);
-      assertThat(log.text()).contains("WARN", "start this member with the database again");
-    }
+    cluster.stop(3);
+    cluster.start(3, new OnHeap());
+    cluster.runUntil(cluster.node(3).host().terminated()::isDone);
+    assertThatThrownBy(cluster.node(3).host().terminated()::join)
+        .hasStackTraceContaining("start this member with the database again");
+    cluster.reopenLog(3);
+    cluster.start(3, stricter());
+    assertThat(namesOn(3)).isEqualTo("amy,max,zoe");
   }
 
   @Test

@@ -4,27 +4,24 @@ package dev.balsa.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.service.Codec;
-import dev.balsa.raft.simulator.Simulation;
 import dev.balsa.raft.simulator.kit.TestMachine;
 import java.io.IOException;
 import java.math.BigDecimal;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.Optional;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The warning of a BigDecimal that SQLite turns into the text of another number. */
+/** A BigDecimal that SQLite would turn into the text of another number. */
 class SqliteDecimalTest {
   private static final BigDecimal LONG = new BigDecimal("938569.89684762");
-  private static final String WARNING = "a decimal gains digits as text";
   private static final String INSERT = "INSERT INTO t (txt) VALUES (?)";
   private static final String[] SCHEMA = {
     "CREATE TABLE t (id INTEGER PRIMARY KEY, num DECIMAL(20, 8), txt VARCHAR(30), untyped)",
@@ -37,16 +34,24 @@ class SqliteDecimalTest {
 
   @TempDir Path directory;
 
-  private int warningsOf(String write, Object value) throws IOException {
-    try (CapturedLog log = new CapturedLog();
-        Replica replica =
-            new Replica(SqlDatabase.sqlite(), new Replica.Log(), directory, true, SCHEMA)) {
-      replica.start().batch(replica.settings(true));
-      assertThat(replica.write(write, value)).matches("\\d");
-      replica.write(write, value);
-      assertThat(log.text()).doesNotContain("938569");
-      return log.lines(WARNING, "parameter 1", "toPlainString()").size();
+  private boolean isRejected(String write, Object value) throws IOException {
+    return isRejected(9, write, value);
+  }
+
+  private boolean isRejected(int level, String write, Object value) throws IOException {
+    Path data = Files.createTempDirectory(directory, "db");
+    try (Replica replica =
+        new Replica(SqlDatabase.sqlite(), new Replica.Log(), data, true, SCHEMA)) {
+      replica.start().batch(replica.settings(true), Replica.Log.level(level));
+      String result = replica.write(write, value);
+      assertThat(result).matches("\\d|.*invalid-parameter.*").doesNotContain("938569");
+      return !result.matches("\\d");
     }
+  }
+
+  @Test
+  void aStoredCommandOfLevelEightStillApplies() throws IOException {
+    assertThat(isRejected(8, INSERT, LONG)).isFalse();
   }
 
   @ParameterizedTest
@@ -65,8 +70,8 @@ class SqliteDecimalTest {
         "UPDATE t SET untyped = CAST(? AS TEXT)",
         "UPDATE t SET untyped = 'EUR ' || ?"
       })
-  void aConversionToTextWarnsOnce(String write) throws IOException {
-    assertThat(warningsOf(write, LONG)).isOne();
+  void aConversionToTextIsRejected(String write) throws IOException {
+    assertThat(isRejected(write, LONG)).isTrue();
   }
 
   @ParameterizedTest
@@ -82,17 +87,17 @@ class SqliteDecimalTest {
         "UPDATE i SET txt = 'b' WHERE txt = 'a' AND num = ?",
         "UPDATE t SET txt = iif(num > ?, 'large', 'small')"
       })
-  void aDecimalThatStaysANumberDoesNotWarn(String write) throws IOException {
-    assertThat(warningsOf(write, LONG)).isZero();
+  void aDecimalThatStaysANumberIsAccepted(String write) throws IOException {
+    assertThat(isRejected(write, LONG)).isFalse();
   }
 
   @Test
-  void onlyADecimalThatChangesWarns() throws IOException {
-    assertThat(warningsOf(INSERT, new BigDecimal("19.90"))).isZero();
-    assertThat(warningsOf(INSERT, new BigDecimal("1234567890123.25"))).isZero();
-    assertThat(warningsOf(INSERT, LONG.toPlainString())).isZero();
-    assertThat(warningsOf(INSERT, LONG.doubleValue())).isZero();
-    assertThat(warningsOf(INSERT, Optional.of(LONG))).isOne();
+  void onlyADecimalThatChangesIsRejected() throws IOException {
+    assertThat(isRejected(INSERT, new BigDecimal("19.90"))).isFalse();
+    assertThat(isRejected(INSERT, new BigDecimal("1234567890123.25"))).isFalse();
+    assertThat(isRejected(INSERT, LONG.toPlainString())).isFalse();
+    assertThat(isRejected(INSERT, LONG.doubleValue())).isFalse();
+    assertThat(isRejected(INSERT, Optional.of(LONG))).isTrue();
   }
 
   @Test
@@ -125,17 +130,10 @@ class SqliteDecimalTest {
   }
 
   @Test
-  @Tag("slow")
-  void theSimulatorAndTheTestKitWarn() {
-    var simulation =
-        Simulation.of(Payments::new, Codec.STRING, random -> INSERT).failOnWarnings().seeds(1);
-    assertThatThrownBy(simulation::check).hasMessageContaining(WARNING);
-    assertThatThrownBy(
-            () -> {
-              try (var test = TestMachine.start(Codec.STRING, Payments::new).failOnWarnings()) {
-                test.apply(INSERT);
-              }
-            })
-        .hasMessageContaining(WARNING);
+  void theRejectionNamesTheParameterAndTheRemedy() {
+    try (var test = TestMachine.start(Codec.STRING, Payments::new)) {
+      assertThatThrownBy(() -> test.apply(INSERT))
+          .hasMessageContainingAll("parameter 1", "toPlainString()");
+    }
   }
 }

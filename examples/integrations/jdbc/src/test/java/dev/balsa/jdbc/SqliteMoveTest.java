@@ -61,17 +61,15 @@ class SqliteMoveTest extends SqlMoveContract {
   }
 
   @Test
-  void aTriggerThatWritesGetsAWarning() throws Exception {
+  void aTriggerThatWritesIsRefused() throws Exception {
     found();
-    try (CapturedLog log = new CapturedLog()) {
-      move(
-          3,
-          new Moved(
-              table(""),
-              "CREATE TABLE seen (name TEXT PRIMARY KEY) WITHOUT ROWID",
-              "CREATE TRIGGER note AFTER INSERT ON names BEGIN INSERT INTO seen VALUES (NEW.name); END"));
-      assertThat(log.text()).containsIgnoringCase("a trigger on names");
-    }
+    Moved counting =
+        new Moved(
+            table(""),
+            "CREATE TABLE seen (name TEXT PRIMARY KEY) WITHOUT ROWID",
+            "CREATE TRIGGER note AFTER INSERT ON names BEGIN INSERT INTO seen VALUES (NEW.name); END");
+    assertThatThrownBy(() -> move(3, counting))
+        .hasStackTraceContaining("a trigger on NAMES would also fire in the import");
   }
 
   @Test

@@ -17,7 +17,6 @@ import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.TimeZone;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
@@ -276,23 +275,6 @@ class TransactionsTest {
   void aNewGroupHasTransactionsFromItsFirstCallOn() {
     try (var test = TestMachine.start(Codec.STRING, Sweeper::new)) {
       assertThat(test.apply("DELETE FROM t")).isZero();
-    }
-  }
-
-  @Test
-  void theFirstUseOutsideUtcLogsAWarning() throws IOException {
-    TimeZone own = TimeZone.getDefault();
-    try (CapturedLog output = new CapturedLog()) {
-      for (String zone : List.of("Etc/UTC", "Europe/London")) {
-        TimeZone.setDefault(TimeZone.getTimeZone(zone));
-        replica = replica.restart();
-        replica.write("DELETE FROM t");
-        assertThat(output.text()).isEmpty();
-        replica.run(steps("begin 1 commit end"));
-      }
-      assertThat(output.text()).containsOnlyOnce("Europe/London").contains("-Duser.timezone=UTC");
-    } finally {
-      TimeZone.setDefault(own);
     }
   }
 }

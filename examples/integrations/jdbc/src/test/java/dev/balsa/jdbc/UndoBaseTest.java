@@ -139,7 +139,7 @@ class UndoBaseTest {
     cluster.write("add 2");
     cluster.close();
 
-    undo(cluster.backups, without(bad));
+    undo(cluster.backups, without(bad).acceptChanges());
 
     assertStartedFrom(cluster.backups.get(0));
     assertThat(freeInOutput()).isEqualTo(3);
@@ -154,7 +154,7 @@ class UndoBaseTest {
     cluster.close();
 
     for (long end : List.of(kept + 1, dropped)) {
-      UndoResult result = undo(cluster.backups, without(bad).before(end));
+      UndoResult result = undo(cluster.backups, without(bad).before(end).acceptChanges());
 
       assertThat(result.backup().parts().get(0).index()).isEqualTo(end - 1);
       assertThat(freeInOutput()).isEqualTo(1);
@@ -174,11 +174,11 @@ class UndoBaseTest {
     Path higher = withoutFingerprint(1, later);
     Path newer = withoutFingerprint(0, later.plusSeconds(60));
 
-    undo(List.of(higher, cluster.backups.get(0), newer), without(bad));
+    undo(List.of(higher, cluster.backups.get(0), newer), without(bad).acceptChanges());
     assertStartedFrom(cluster.backups.get(0));
     assertThat(progress).noneMatch(line -> line.contains("abandoned history"));
 
-    undo(List.of(higher, newer), without(bad));
+    undo(List.of(higher, newer), without(bad).acceptChanges());
     assertStartedFrom(newer);
     assertThat(progress).anyMatch(line -> line.contains("abandoned history"));
     assertThat(freeInOutput()).isEqualTo(1);

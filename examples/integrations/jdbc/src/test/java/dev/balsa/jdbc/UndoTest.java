@@ -111,7 +111,7 @@ class UndoTest {
   /** Returns how many results have changed. */
   private int assertEqualsTheModel(List<Long> removed) throws IOException {
     long[] indexes = removed.stream().mapToLong(Long::longValue).toArray();
-    UndoResult result = undo(without(indexes).acceptRejections());
+    UndoResult result = undo(without(indexes).acceptRejections().acceptChanges());
     String state = stateIn(output);
 
     Set<Long> inert = new HashSet<>(removed);
@@ -269,7 +269,7 @@ class UndoTest {
     cluster.until(cluster.group(1).proposeOnce("stopped", "add 7")::isDone);
     cluster.close();
 
-    assertThat(undo(without(removed)).changes())
+    assertThat(undo(without(removed).acceptChanges()).changes())
         .singleElement()
         .returns(0L, each -> each.rejections());
     assertThat(stateIn(output)).contains("free=0");
@@ -281,7 +281,7 @@ class UndoTest {
     long bad = cluster.write("add 100");
     cluster.write("add 1");
     cluster.close();
-    undo(without(bad));
+    undo(without(bad).acceptChanges());
     assertThat(stateIn(output)).contains("free=1,");
 
     cluster.start(() -> UndoShops.of(kind, version, live));
@@ -298,7 +298,7 @@ class UndoTest {
 
     assertRefused(without(bad), "its last 1 commands", "--before=" + end);
     assertThat(history().get(3).result()).isEmpty();
-    undo(without(bad).before(end));
+    undo(without(bad).before(end).acceptChanges());
     assertThat(stateIn(output)).contains("free=3,");
     assertThat(progress).anyMatch(line -> line.contains("1 commands from index " + end));
   }
@@ -357,7 +357,7 @@ class UndoTest {
         .startsWith(List.of(own.lastEntries().split(" ", -1)).subList(0, 2).toArray(String[]::new));
 
     cluster.backups.add(ends.get(0));
-    undo(without(bad));
+    undo(without(bad).acceptChanges());
     assertThat(stateIn(output)).containsAnyOf("free=11,", "stock|1|11");
     cluster.backups.remove(common);
     assertRefused(without(bad), "of another history");

@@ -2,6 +2,7 @@
 package dev.balsa.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.UndoOptions;
@@ -85,6 +86,26 @@ class UndoWarningsTest {
   }
 
   @Test
+  void aChangedResultWritesNoBackupUnlessItIsAccepted() {
+    long first = cluster.write("open a");
+    cluster.write("open b");
+    Path refused = directory.resolve("refused.tar.gz");
+
+    cluster.close();
+    assertThatThrownBy(
+            () ->
+                new LogInspector(cluster.log(3))
+                    .read(
+                        log ->
+                            new OfflineReplay(log, new Tickets(), line -> {})
+                                .rewind(
+                                    backups, UndoOptions.without(first), refused, Instant.EPOCH)))
+        .hasMessageContaining("--accept-changes");
+    assertThat(refused).doesNotExist();
+    assertThat(directory.resolve("refused.tar.gz.changes.txt")).isNotEmptyFile();
+  }
+
+  @Test
   void warnsOfAnyChangedResultButNotWithoutOne() throws IOException {
     long first = cluster.write("open a");
     long second = cluster.write("open b");
@@ -141,7 +162,11 @@ class UndoWarningsTest {
         .read(
             log ->
                 new OfflineReplay(log, new Tickets(), progress::add)
-                    .rewind(backups, UndoOptions.without(index), output, Instant.EPOCH));
+                    .rewind(
+                        backups,
+                        UndoOptions.without(index).acceptChanges(),
+                        output,
+                        Instant.EPOCH));
     return progress.stream().filter(line -> line.startsWith("warning")).toList();
   }
 }

@@ -60,7 +60,7 @@ class KeptReleaseTest {
     project.write(DB + "migration/V4__index.sql", "CREATE INDEX by_held ON stock (held);");
     TypedSimulation<?, ?, ?> simulation = simulation();
 
-    SimulationReport report = simulation.check();
+    SimulationReport report = simulation.duration(Duration.ofSeconds(10)).check();
 
     assertThat(report.toString())
         .containsPattern("\nChecked: .*invariants.*upgrade and rollback, the raise");

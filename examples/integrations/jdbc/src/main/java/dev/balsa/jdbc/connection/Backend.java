@@ -51,6 +51,12 @@ public interface Backend {
   /** Logs a fixed text, unless the machine has done so before or is not being called. */
   void warnOnce(String text);
 
+  /** Whether a command is running, at feature level 9 or above. */
+  boolean refusesDoubts();
+
+  /** Rejects the running command, and returns what to throw. */
+  SQLException rejection(String reason);
+
   /**
    * Checks and runs one statement.
    *

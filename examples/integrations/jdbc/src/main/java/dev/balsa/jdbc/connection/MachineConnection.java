@@ -38,6 +38,12 @@ public final class MachineConnection {
     this.connection = Proxies.of(backend, Connection.class, this::onConnection);
   }
 
+  private Connection openInCall() throws SQLException {
+    MachineConnection own = new MachineConnection(backend, /* isShared= */ false, hasProxyAsked);
+    own.transaction.refuseJdbiOnLazyProxy();
+    return own.connection;
+  }
+
   /** Always the same object. */
   public Connection connection() {
     return connection;
@@ -53,11 +59,7 @@ public final class MachineConnection {
         DataSource.class,
         (method, arguments) ->
             switch (method.getName()) {
-              case "getConnection" ->
-                  backend.isInCall()
-                      ? new MachineConnection(backend, /* isShared= */ false, hasProxyAsked)
-                          .connection
-                      : connection;
+              case "getConnection" -> backend.isInCall() ? openInCall() : connection;
               case "getLoginTimeout" -> 0;
               case "getLogWriter", "setLogWriter", "setLoginTimeout" -> null;
               default -> throw Proxies.unsupported(method);

@@ -2,6 +2,7 @@
 package dev.balsa.jdbc.kept;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.util.Throwables.getStackTrace;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import dev.balsa.raft.backup.Backup;
@@ -35,6 +36,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * One group with real logs and databases, on the test's thread and in virtual time. Members 1 to 3
@@ -47,6 +50,7 @@ final class Cluster implements AutoCloseable {
   Consumer<NodeOptions.Builder> options = NodeOptions.Builder::preset;
 
   boolean isFoundedByMajority;
+  int maxFeatureLevel = RaftHost.supportedFeatureLevel();
 
   final Map<Long, TypedMachine<String, Long>> machines = new TreeMap<>();
   private final Map<Long, RaftNode<Applied<Long>>> nodes = new TreeMap<>();
@@ -91,6 +95,7 @@ final class Cluster implements AutoCloseable {
     RaftHost host =
         RaftHost.manualBuilder(() -> nanos)
             .foundWithoutOrder(true)
+            .maxFeatureLevel(maxFeatureLevel)
             .storage(wal)
             .machineDirectory(databases(id))
             .transport(transport)
@@ -109,6 +114,14 @@ final class Cluster implements AutoCloseable {
       wal.close();
       throw e;
     }
+  }
+
+  /** The value of node.accept-release that a refusal has printed. */
+  static String settingIn(Throwable refusal) {
+    Matcher setting =
+        Pattern.compile("accept-release=(\\p{XDigit}{16})").matcher(getStackTrace(refusal));
+    assertThat(setting.find()).as("a setting in %s", refusal).isTrue();
+    return setting.group(1);
   }
 
   /** Adds member 4 as a learner. */

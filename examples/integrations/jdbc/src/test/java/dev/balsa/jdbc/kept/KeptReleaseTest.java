@@ -197,7 +197,7 @@ class KeptReleaseTest extends Shops {
     cluster.write(1, "b");
     assertRowsOnAll("a:1", "b:11");
     assertThatThrownBy(() -> cluster.start(3, machine(first)))
-        .hasStackTraceContaining("this member has run the release " + hash(shop(11)));
+        .hasStackTraceContaining("the group runs the release " + hash(shop(11)));
   }
 
   @Test

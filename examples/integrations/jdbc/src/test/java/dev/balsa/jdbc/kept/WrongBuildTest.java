@@ -24,7 +24,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The slips of a team that keeps its releases. Rules above 10 are those of hotfixes and twins. */
+/**
+ * The slips of a team that keeps its releases. Rules above 10 are those of hotfixes and twins. At
+ * level 8 a file has the release, and at level 9 the log.
+ */
 class WrongBuildTest extends Shops {
   private Cluster cluster;
 
@@ -75,7 +78,7 @@ class WrongBuildTest extends Shops {
     assertRefused(
         withColumn(shop(2), 2),
         first,
-        "this member has run the release " + hash(first) + " at application version 1",
+        "the group runs the release " + hash(first) + " at application version 1",
         "balsa-admin keep-release 1 DEPLOYED_JAR",
         "--node.accept-release=" + hash(withColumn(shop(2), 2)));
   }
@@ -100,6 +103,7 @@ class WrongBuildTest extends Shops {
 
   @Test
   void aMigrationWithTheNumberOfAHotfixIsRefusedWithBothRemedies() throws IOException {
+    cluster.maxFeatureLevel = 8;
     begin();
     Build hotfix = shop(11).plus(builds.kept(1, first));
     deploy(hotfix);
@@ -119,7 +123,7 @@ class WrongBuildTest extends Shops {
     begin();
     deploy(second);
     cluster.raise(2);
-    assertRefused(first, second, "supports only version 1", "keep-release 2");
+    assertRefused(first, second, "has no code for that version", "keep-release 2");
     assertRefused(shop(2).plus(builds.kept(1, first)), second, "keep-release 2");
     assertRefused(second.plus(shop(12)), second, "keep-release 2");
   }
@@ -181,17 +185,22 @@ class WrongBuildTest extends Shops {
 
   @Test
   void statusNamesFoundersWithDifferentBuilds() throws IOException {
+    cluster.maxFeatureLevel = 8;
     cluster.start(1, machine(first));
     cluster.start(2, machine(first));
     cluster.start(3, machine(shop(11)));
     cluster.tick(40);
-    cluster.write(1, "a");
     assertOddBuild(3, first);
+    cluster.write(1, "a");
+    cluster.tick(80);
 
     assertThatThrownBy(() -> cluster.start(3, machine(first)))
         .hasMessageContainingAll("this member has run", "if the others already run this build");
     accept(first);
     cluster.start(3, machine(first));
+    assertThatThrownBy(() -> cluster.rows(3)).hasMessageContaining("state differs");
+    cluster.await(cluster.node(3).replaceState());
+    cluster.tick(80);
     assertThat(cluster.problems()).isEmpty();
     assertThat(cluster.write(3, "b")).isEqualTo(1);
   }
@@ -209,6 +218,7 @@ class WrongBuildTest extends Shops {
 
   @Test
   void statusNamesAMemberThatHasMissedAHotfix() throws IOException {
+    cluster.maxFeatureLevel = 8;
     begin();
     accept(shop(11));
     cluster.start(2, machine(shop(11)));
@@ -332,6 +342,7 @@ class WrongBuildTest extends Shops {
     "hash,corrupt"
   })
   void aFileThatIsNotTheDatabasesIsRewritten(String field, String other) throws IOException {
+    cluster.maxFeatureLevel = 8;
     begin();
     cluster.stop(3);
     Path file = cluster.releaseRecord(3);
@@ -347,6 +358,7 @@ class WrongBuildTest extends Shops {
 
   @Test
   void preview14ReadsTheFileAndItsOwnIsEnforced() throws IOException {
+    cluster.maxFeatureLevel = 8;
     begin();
     cluster.stop(3);
     Path file = cluster.releaseRecord(3);
@@ -404,6 +416,7 @@ class WrongBuildTest extends Shops {
   @ParameterizedTest
   @CsvSource({"1", "2"})
   void aHotfixOrRaiseDuringARollbackIsNoSlip(int version) throws IOException {
+    cluster.maxFeatureLevel = 8;
     Build plain = edited("runPreviousRelease();", "");
     deploy(plain);
     cluster.write(1, "a");
