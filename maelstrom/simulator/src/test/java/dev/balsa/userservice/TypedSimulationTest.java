@@ -108,7 +108,13 @@ class TypedSimulationTest {
         return System.nanoTime();
       }
     }
-    fails(briefly(of(Clocked::new)), "Join[name=", "same machine without faults", "local clock");
+    var simulation = briefly(of(Clocked::new));
+    fails(simulation, "Clocked.nextNumber calls System.nanoTime");
+    fails(
+        simulation.allow("System.nanoTime"),
+        "Join[name=",
+        "same machine without faults",
+        "local clock");
   }
 
   @Test

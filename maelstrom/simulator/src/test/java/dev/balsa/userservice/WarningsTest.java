@@ -47,13 +47,15 @@ class WarningsTest {
   @Test
   @Tag("slow")
   void reportHasTheWarningsAndTheOutcomes() {
-    SimulationReport report = briefly(Careless::new, Desk::anyCommand).check();
+    var simulation = briefly(Careless::new, Desk::anyCommand);
+    assertThatThrownBy(simulation::check)
+        .hasMessageContainingAll("Careless.apply calls Instant.now", "(WarningsTest.java:");
 
-    assertThat(report.warnings()).hasSize(3);
+    SimulationReport report = simulation.allow("Careless.apply calls Instant.now").check();
+
+    assertThat(report.warnings()).hasSize(2);
     assertThat(report.toString())
         .contains(
-            "Warning: Careless.apply calls Instant.now",
-            "(WarningsTest.java:",
             "Warning: rejection closed changes the state",
             "Warning: Serve is always rejected",
             "Commands that never ran: Leave");

@@ -361,18 +361,24 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
   }
 
   /**
-   * Makes {@link #check} fail on each warning, which is recommended. By default warnings only go to
-   * standard error and into the report. They are:
+   * Makes {@link #check} fail on each warning, which is recommended. It always fails on these,
+   * unless {@link #allow} names them:
    *
    * <ul>
    *   <li>The machine's code reads a clock, random numbers, the default locale or time zone, the
    *       environment, a system property or a file.
+   *   <li>A query changes the saved state, or {@code state()} differs after a restore.
+   *   <li>A migration rebuilds a table, and loses its rows or a column's values.
+   * </ul>
+   *
+   * <p>By default the others only go to standard error and into the report:
+   *
+   * <ul>
    *   <li>A command changes the state, and is then rejected.
-   *   <li>A query changes the saved state, or a later command changes a result.
+   *   <li>A later command changes a result.
    *   <li>A type of command is always rejected, or no command changes the state.
-   *   <li>A migration rebuilds a table, and loses a column's values or an index.
+   *   <li>A migration rebuilds a table, and loses an index.
    *   <li>A record's {@code @Since} is above the machine's supported version.
-   *   <li>The machine is more than one version above the copy that it passes to {@code runUntil}.
    *   <li>All seeds pass, but the search on the machine alone fails. That is always a failure with
    *       an {@link #invariant} or derived values, or if the machine throws and the generator has
    *       no state of its own.
@@ -664,6 +670,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
   }
 
   private void scanClassFiles() {
+    warnings.makeFaultsFatal();
     M machine = machines.get();
     CallScan.scan(machine, warnings);
     SinceScan.scan(machine.machineControl().orElseThrow(), derivedCodecs, warnings);

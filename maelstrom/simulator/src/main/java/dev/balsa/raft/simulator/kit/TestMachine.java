@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.kit;
 
-import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.NodeOptions;
@@ -17,7 +16,6 @@ import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.service.TypedStateMachine;
 import dev.balsa.raft.simulator.TypedSimulation;
 import dev.balsa.raft.simulator.lint.CallScan;
-import dev.balsa.raft.simulator.lint.Warning;
 import dev.balsa.raft.simulator.lint.Warnings;
 import dev.balsa.raft.simulator.search.LogEntry;
 import dev.balsa.raft.simulator.service.ReadCheck;
@@ -38,7 +36,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashSet;
-import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -581,7 +578,6 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
     Run<R, M> stopping = run;
     run = null;
     if (stopping != null) {
-      addDatabaseWarnings(stopping);
       stop(stopping.runner());
     }
   }
@@ -601,16 +597,7 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
     return run;
   }
 
-  private void addDatabaseWarnings(Run<R, M> current) {
-    Map<String, String> found = HealthAccess.notesOf(current.node()).warnings();
-    found.forEach((name, advice) -> warnings.add(new Warning(name, advice)));
-    found.clear();
-  }
-
   private void requireNoFailure() {
-    if (run != null) {
-      addDatabaseWarnings(run);
-    }
     warnings.maybeFail(AssertionError::new);
     if (twin != null) {
       twin.requireNoFailure();

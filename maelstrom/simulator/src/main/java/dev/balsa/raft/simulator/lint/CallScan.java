@@ -393,10 +393,11 @@ public final class CallScan {
           default -> warnings::add;
         };
     sink.accept(
-        new Warning(
+        Warning.ofFault(
             caller + " calls " + callee,
             "at %s.%s(%s)\n%s".formatted(type.getName(), method.name(), place, input.advice),
-            List.of(caller, callee)));
+            caller,
+            callee));
   }
 
   /** A lambda has the name of its enclosing method, because its own number changes with edits. */

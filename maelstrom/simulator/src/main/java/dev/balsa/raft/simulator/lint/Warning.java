@@ -10,11 +10,17 @@ import org.jspecify.annotations.NullMarked;
  * @param name identifies it, such as "Locks.apply calls Instant.now"
  * @param detail the facts and the remedy
  * @param aliases wider names that allow it too, such as "Instant.now"
+ * @param isAdvice false if replicas can differ, or a migration loses values
  */
 @NullMarked
-public record Warning(String name, String detail, List<String> aliases) {
+public record Warning(String name, String detail, List<String> aliases, boolean isAdvice) {
   public Warning(String name, String detail) {
-    this(name, detail, List.of());
+    this(name, detail, List.of(), true);
+  }
+
+  /** One that fails a simulation unless it is allowed. */
+  public static Warning ofFault(String name, String detail, String... aliases) {
+    return new Warning(name, detail, List.of(aliases), false);
   }
 
   @Override

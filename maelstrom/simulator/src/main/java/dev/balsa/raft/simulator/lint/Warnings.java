@@ -19,9 +19,15 @@ public final class Warnings {
   private final Set<String> allowed = new LinkedHashSet<>();
   private final Set<String> notes = new LinkedHashSet<>();
   private boolean areFatal;
+  private boolean areFaultsFatal;
 
   public void makeFatal() {
     areFatal = true;
+  }
+
+  /** Makes those fatal that are more than advice. */
+  public void makeFaultsFatal() {
+    areFaultsFatal = true;
   }
 
   public boolean areFatal() {
@@ -45,7 +51,7 @@ public final class Warnings {
 
   /** Whether this warning must fail the test. */
   public boolean isFatal(Warning warning) {
-    return areFatal && !isAllowed(warning);
+    return (areFatal || (areFaultsFatal && !warning.isAdvice())) && !isAllowed(warning);
   }
 
   /** Keeps the first of each name, unless it is allowed. */
@@ -67,9 +73,9 @@ public final class Warnings {
     return texts;
   }
 
-  /** If warnings are fatal and there are any, removes them and throws their text. */
+  /** If a warning is fatal, removes all and throws their text. */
   public void maybeFail(Function<String, AssertionError> failure) {
-    if (areFatal && !found.isEmpty()) {
+    if (found.values().stream().anyMatch(this::isFatal)) {
       throw failure.apply(String.join("\n", drain()));
     }
   }

@@ -81,7 +81,7 @@ final class RebuildCheck {
     String ofRows = name(due, table, rowsOf(table));
     if (after.isEmpty(table)) {
       if (!old.isEmpty()) {
-        add(ofRows, "The rebuilt table is empty. Copy the rows before you drop the old one.");
+        addLoss(ofRows, "The rebuilt table is empty. Copy the rows before you drop the old one.");
       }
       return;
     }
@@ -90,7 +90,7 @@ final class RebuildCheck {
     if (!after.isUnfilled(column)) {
       disproved.add(ofValues);
     } else if (!after.values(column).containsAll(old)) {
-      add(ofValues, "The rebuilt table has the column, but none of its values. Copy it too.");
+      addLoss(ofValues, "The rebuilt table has the column, but none of its values. Copy it too.");
     }
   }
 
@@ -191,6 +191,10 @@ final class RebuildCheck {
 
   private static String name(List<Migration> due, String table, String what) {
     return "the migration to version %s loses %s".formatted(rebuildingVersion(due, table), what);
+  }
+
+  private void addLoss(String name, String detail) {
+    losses.putIfAbsent(name, Warning.ofFault(name, detail));
   }
 
   private void add(String name, String detail) {

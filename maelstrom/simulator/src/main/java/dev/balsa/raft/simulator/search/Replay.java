@@ -182,7 +182,6 @@ final class Replay<R, M extends TypedMachine<?, R>> implements AutoCloseable {
     try {
       RejectionCheck before = kind == Kind.COMMAND ? new RejectionCheck(machine) : null;
       outcome = reference.apply(entry.index(), entry.bytes());
-      reference.reportWarnings(this::onWarning);
       if (before != null && outcome.kind() == Outcome.Kind.REJECTION) {
         onWarning(before.onRejected(entry.bytes(), outcome.code()));
       }

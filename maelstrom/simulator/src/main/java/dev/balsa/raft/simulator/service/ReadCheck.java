@@ -89,7 +89,7 @@ public final class ReadCheck {
     // Two copies of one state can differ too, as with a hash table of objects without equals.
     if (change != null && change(after, save(machine)) == null) {
       warnings.accept(
-          new Warning(
+          Warning.ofFault(
               name + " changes the state",
               "%s changes %s.\nA query runs on one member, which then differs from the others. Change the state only in apply and onTime; a query may skip expired entries."
                   .formatted(subject, change)));

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.service;
 
-import dev.balsa.raft.health.DatabaseNotes;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.simulator.lint.KeptJar;
-import dev.balsa.raft.simulator.lint.Warning;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineContext;
 import dev.balsa.raft.spi.MachineControl;
@@ -17,7 +15,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +26,6 @@ import org.jspecify.annotations.Nullable;
 public final class Reference<R, M extends TypedMachine<?, R>> implements AutoCloseable {
   private final M machine;
   private final TemporaryDirectory directory = new TemporaryDirectory();
-  private final DatabaseNotes notes = new DatabaseNotes();
 
   /** Whether the last entry was a command, fired a deadline or raised the version. */
   private boolean hasRunUserCode;
@@ -40,7 +36,7 @@ public final class Reference<R, M extends TypedMachine<?, R>> implements AutoClo
     if (machine instanceof DurableStateMachine<?> durable) {
       try {
         Path data = Files.createDirectory(directory.path().resolve("reference"));
-        durable.open(new Context(data, notes));
+        durable.open(new Context(data));
       } catch (IOException e) {
         close();
         throw new UncheckedIOException(e);
@@ -88,11 +84,6 @@ public final class Reference<R, M extends TypedMachine<?, R>> implements AutoClo
     return hasRunUserCode;
   }
 
-  /** Passes on all that the machine's database has warned of so far. */
-  public void reportWarnings(Consumer<Warning> sink) {
-    notes.warnings.forEach((name, advice) -> sink.accept(new Warning(name, advice)));
-  }
-
   /** Closes the machine, and deletes its files. */
   @Override
   public void close() {
@@ -112,8 +103,7 @@ public final class Reference<R, M extends TypedMachine<?, R>> implements AutoClo
     }
   }
 
-  private record Context(Path directory, DatabaseNotes databaseNotes)
-      implements MachineContext, DatabaseNotes.Source {
+  private record Context(Path directory) implements MachineContext {
     @Override
     public long clusterId() {
       return 1;

@@ -164,7 +164,6 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
       initialLines = Objects.requireNonNullElse(linesOf(machine()), List.of());
     }
     Outcome outcome = reference.apply(index, entry);
-    reference.reportWarnings(this::onWarning);
     hasResults |= outcome.kind() == Outcome.Kind.RESULT;
     hasRaisedOnData |= control.version() > version && (migrates ? migratesData : hasData());
     if (!hasHadData() && outcome.kind() == Outcome.Kind.RESULT && hasData()) {

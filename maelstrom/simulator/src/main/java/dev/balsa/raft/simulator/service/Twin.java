@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.service;
 
+import dev.balsa.raft.health.UnencodableState;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.service.TypedStateMachine;
 import dev.balsa.raft.simulator.check.Verdict;
@@ -209,7 +210,7 @@ public final class Twin {
   /** Requires the reference's state of a machine that has applied the same entries in a host. */
   public void requireSameState(TypedMachine<?, ?> hosted) {
     TwinMachine machine = new TwinMachine(hosted);
-    requireNothingDropped(view(machine));
+    var unused = view(machine); // a snapshot must succeed
     requireSameState(
         machine,
         "in the machine under test",
@@ -258,7 +259,6 @@ public final class Twin {
   }
 
   private Restart restartFrom(View view) {
-    requireNothingDropped(view);
     TwinMachine machine = new TwinMachine(machines.get());
     restoreAndTrack(machine, view);
     List<Place> places = Difference.between(reference.machine, machine.machine).places();
@@ -295,9 +295,12 @@ public final class Twin {
     try {
       return machine.view();
     } catch (Exception e) {
+      UnencodableState mark = UnencodableState.in(e);
       throw failure(
           "no snapshot can be written: " + e,
-          "state() throws, or returns a value that its codec refuses" + INCONSISTENT,
+          mark != null && mark.remedy == UnencodableState.Remedy.APPLICATION_VERSION
+              ? "a @Since component of the state is filled before the version is raised. Check version() first, or fill it in a migration"
+              : "state() throws, or returns a value that its codec refuses" + INCONSISTENT,
           e);
     }
   }
@@ -311,15 +314,6 @@ public final class Twin {
           "the snapshot cannot be restored: " + e,
           "restoreState fails, or the state's codec does not read what it wrote" + INCONSISTENT,
           e);
-    }
-  }
-
-  private void requireNothingDropped(View view) {
-    if (!view.dropped().isEmpty()) {
-      throw failure(
-          "a snapshot leaves out the value of " + String.join(" and ", view.dropped()),
-          "a @Since component of the state is filled before the version is raised. Check version() first, or fill it in a migration",
-          null);
     }
   }
 
@@ -363,7 +357,7 @@ public final class Twin {
   }
 
   private void warnOfSplit() {
-    warnings.accept(new Warning(SPLIT_WARNING, SPLIT.formatted(step)));
+    warnings.accept(Warning.ofFault(SPLIT_WARNING, SPLIT.formatted(step)));
   }
 
   private String explain(List<Place> places) {

@@ -19,7 +19,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -45,7 +44,7 @@ final class TwinMachine {
 
   /** A snapshot view, and the bytes that it wrote when it was taken. */
   @SuppressWarnings("ArrayRecordComponent") // never compared or shared
-  record View(Snapshot snapshot, byte[] bytes, Set<String> dropped) {
+  record View(Snapshot snapshot, byte[] bytes) {
     boolean hasChanged() {
       try {
         ByteArrayOutputStream again = new ByteArrayOutputStream();
@@ -146,8 +145,8 @@ final class TwinMachine {
   View view() throws IOException {
     Snapshot snapshot = machine.snapshot();
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    Set<String> dropped = SnapshotMode.write(snapshot, bytes);
-    return new View(snapshot, bytes.toByteArray(), dropped);
+    SnapshotMode.write(snapshot, bytes);
+    return new View(snapshot, bytes.toByteArray());
   }
 
   void restore(View view) throws IOException {

@@ -26,7 +26,7 @@ class UselessVotersTest {
   @CsvSource({
     "useless-voters, 12, blocked-loop, false, USELESS_UNDER_LOAD",
     "useless-voters, 3, blocked-loop, true, USELESS_WHILE_IDLE",
-    "useless-voters, 36, one-way-cut, false, USELESS_WHILE_IDLE",
+    "useless-voters, 13, one-way-cut, false, USELESS_WHILE_IDLE",
     "useless-voters, 1, one-way-cut, true, USELESS_IN_CATALOG",
     "useless-voters, 40, large-frame-loss, false, USELESS_WHILE_IDLE",
     "useless-voters-5, 3, blocked-loop, false, USELESS_WHILE_IDLE",
@@ -46,6 +46,6 @@ class UselessVotersTest {
 
   @Test
   void aFaultBetweenFollowersIsCountedAsAnExemption() {
-    assertThat(run("useless-voters", 5).marks()).contains(Excuse.BETWEEN_FOLLOWERS.toString());
+    assertThat(run("useless-voters", 36).marks()).contains(Excuse.BETWEEN_FOLLOWERS.toString());
   }
 }
