@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration;
@@ -152,10 +153,14 @@ public final class BalsaAutoConfiguration {
     /** Closed with its host. */
     @Bean(destroyMethod = "")
     <C, R> RaftNode<Applied<R>> balsaNode(
-        RaftHost host, HostFactory factory, GroupService<C, R> service, RemoteFactory remote)
+        RaftHost host,
+        HostFactory factory,
+        GroupService<C, R> service,
+        RemoteFactory remote,
+        BeanFactory beans)
         throws IOException {
       RaftNode<Applied<R>> node =
-          BuildRefusal.around(() -> factory.startGroup(host, service.machine));
+          BuildRefusal.around(beans, () -> factory.startGroup(host, service.machine));
       remote.advertiseIn(node);
       return node;
     }
@@ -204,12 +209,16 @@ public final class BalsaAutoConfiguration {
   static class Sharded {
     @Bean
     <C, R, M extends TypedMachine<C, R>> Shards<C, R, M> balsaShards(
-        RaftHost host, HostFactory factory, ShardedService<C, R, M> service, RemoteFactory remote)
+        RaftHost host,
+        HostFactory factory,
+        ShardedService<C, R, M> service,
+        RemoteFactory remote,
+        BeanFactory beans)
         throws IOException {
       Shards.Builder<C, R, M> builder = service.shards.apply(host);
       remote.advertised().ifPresent(builder::clientAddress);
       factory.conversion().configure(host, builder);
-      return BuildRefusal.around(builder::start);
+      return BuildRefusal.around(beans, builder::start);
     }
 
     @Bean
