@@ -274,13 +274,11 @@ public final class HostReport {
   }
 
   /**
-   * For balsa-admin: the ids of the releases that the host's replicas run, each with its
-   * application version. Empty unless their machines call {@code runPreviousRelease}.
+   * The ids of the releases that the host's replicas run, each with its application version. Empty
+   * unless their machines call {@code runPreviousRelease}.
    *
    * @param group 0 for all
-   * @hidden
    */
-  @SuppressWarnings("InvalidBlockTag") // javadoc knows @hidden
   public List<Map.Entry<Integer, String>> runningReleases(long group) {
     return replicas.stream()
         .filter(each -> group == 0 || each.group() == group)
