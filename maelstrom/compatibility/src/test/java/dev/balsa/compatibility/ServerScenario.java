@@ -22,6 +22,9 @@ import java.util.TreeSet;
  * settings, metrics and labels. From level 7, also {@link Level7Data}.
  */
 final class ServerScenario implements Scenario {
+  /** An emptied sole founder now waits for an order, so the risk that this showed is gone. */
+  private static final String REMOVED_METER = "balsa_sole_founder_at_risk";
+
   private final int level;
   private final Path home;
   private final List<ServiceMember> members;
@@ -68,7 +71,9 @@ final class ServerScenario implements Scenario {
     }
     assertThat(settings()).containsAll(stored("settings.txt"));
     // The meters of groups and peers are registered in the background.
-    Waits.awaitAsserted(() -> assertThat(metrics()).containsAll(stored("metrics.txt")));
+    List<String> meters =
+        stored("metrics.txt").stream().filter(line -> !line.contains(REMOVED_METER)).toList();
+    Waits.awaitAsserted(() -> assertThat(metrics()).containsAll(meters));
     for (String route : List.of("/livez", "/readyz")) {
       Waits.awaitSuccess(() -> get(first, route), IOException.class::isInstance);
     }
