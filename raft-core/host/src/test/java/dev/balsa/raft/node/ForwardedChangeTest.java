@@ -18,6 +18,8 @@ import dev.balsa.raft.model.RequestId;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@link RaftNode#requestMembershipChange}, with lost, repeated and delayed messages. */
 class ForwardedChangeTest {
@@ -111,6 +113,26 @@ class ForwardedChangeTest {
                 .voters()
                 .size())
         .isEqualTo(1);
+  }
+
+  /** The others may close the removed member's connections before its answer arrives. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void removingTheLeaderSucceedsWithoutItsAnswer(boolean isReplaced) {
+    cluster.network.intercept(
+        (message, delivery) -> {
+          if (!(message instanceof ChangeMembershipResponse answer
+              && answer.membership() != null)) {
+            delivery.run();
+          }
+        });
+    if (isReplaced) {
+      cluster.join(4);
+    }
+    MembershipChange first = isReplaced ? CHANGE.addVoter(Member.of(4, "m4")) : CHANGE;
+    Membership result = change(follower, first.remove(leader.id)).join();
+    assertThat(result.contains(leader.id)).isFalse();
+    assertThat(result.voters().size()).isEqualTo(isReplaced ? 3 : 2);
   }
 
   @Test

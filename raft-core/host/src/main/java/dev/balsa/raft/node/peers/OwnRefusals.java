@@ -166,16 +166,20 @@ final class OwnRefusals {
                   refused.reason(),
                   false,
                   "the two speak no common version; upgrade the older one first");
-          case NOT_ALLOWED ->
-              stopOrLog(
-                  peer,
-                  refused.reason(),
-                  false,
-                  "it may not connect there; check the certificates, and that it has not been removed");
+          case NOT_ALLOWED -> stopOrLog(peer, refused.reason(), false, whyNotAllowed());
         };
     if (end != null) {
       context.state.fail("refused by member " + MemberId.text(peer), end);
     }
+  }
+
+  /** A peer gives the same refusal to a removed member and to a certificate for another host. */
+  private String whyNotAllowed() {
+    boolean isListed =
+        groups.all().stream().anyMatch(group -> group.membership().contains(self.id()));
+    return isListed || groups.size() == 0
+        ? "it may not connect there; it may have been removed, and that member has logged the cause"
+        : "it may not connect there, because it has been removed, or has not been added yet";
   }
 
   /**

@@ -18,6 +18,7 @@ import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.request.MembershipRequest;
 import dev.balsa.raft.node.request.Refusals;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -76,6 +77,8 @@ final class ChangeSender {
   void advance(long now) {
     if (sent == null) {
       maybeStart(scope.core().status(), now);
+    } else if (isCompleteWithoutReceiver(sent, scope.core().status())) {
+      succeed(scope.core().status().membership());
     } else if (now >= request.deadline) {
       endUnknown(
           "member "
@@ -86,6 +89,33 @@ final class ChangeSender {
     } else if (now >= repeatAt) {
       send(sent, now);
     }
+  }
+
+  /**
+   * Whether the change has removed the leader that got it, and all its steps are committed. A
+   * removed member may no longer connect, so its answer can be lost.
+   */
+  private static boolean isCompleteWithoutReceiver(ChangeMembership sent, Status status) {
+    Membership membership = status.membership();
+    List<MembershipChange.Step> steps = sent.change().steps();
+    return steps.contains(new MembershipChange.Remove(sent.to()))
+        && !membership.isJoint()
+        && status.hardState().commit() >= membership.id().index()
+        && steps.stream().allMatch(step -> isDone(step, membership));
+  }
+
+  private static boolean isDone(MembershipChange.Step step, Membership membership) {
+    Member member = membership.member(step.id());
+    if (member == null || step instanceof MembershipChange.Remove) {
+      return member == null && step instanceof MembershipChange.Remove;
+    } else if (step instanceof MembershipChange.SetPriority priority) {
+      return member.priority() == priority.priority();
+    } else if (step instanceof MembershipChange.UpdateContext update) {
+      return member.context().equals(update.context());
+    }
+    boolean shouldVote =
+        step instanceof MembershipChange.AddVoter || step instanceof MembershipChange.Promote;
+    return membership.isVoter(step.id()) == shouldVote;
   }
 
   private void maybeStart(Status status, long now) {
@@ -150,8 +180,7 @@ final class ChangeSender {
     }
     Membership membership = response.membership();
     if (membership != null) {
-      isDone = true;
-      scope.endings().end(() -> request.succeed(membership));
+      succeed(membership);
     } else if (response.unknown() != null) {
       endUnknown(response.unknown());
     } else if (response.refusal() != null) {
@@ -168,6 +197,11 @@ final class ChangeSender {
     } else {
       endUnknown("the node stopped before the leader reported the outcome");
     }
+  }
+
+  private void succeed(Membership membership) {
+    isDone = true;
+    scope.endings().end(() -> request.succeed(membership));
   }
 
   private void refuse(Refusal refusal) {
