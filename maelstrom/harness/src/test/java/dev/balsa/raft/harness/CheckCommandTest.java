@@ -268,6 +268,24 @@ class CheckCommandTest {
   }
 
   @Test
+  void aHistoryWhoseSuccessesEndEarlyGetsAWarning() throws IOException {
+    assertThat(check(readsThatSucceedUntil(4))).isZero();
+    assertThat(out.toString()).contains("warning: nothing succeeded after second 4 of 30");
+    assertThat(check(readsThatSucceedUntil(26))).isZero();
+    assertThat(out.toString()).doesNotContain("warning:");
+  }
+
+  private static String readsThatSucceedUntil(int last) {
+    String event = "{:process 0 :type :%s :f :read :value nil :time %s000000000}%n";
+    StringBuilder text = new StringBuilder(events("write 1").replace("}", " :time 1000000000}"));
+    for (int second = 0; second <= 30; second++) {
+      text.append(event.formatted("invoke", second + 1));
+      text.append(event.formatted(second <= last ? "ok" : "fail", second + 1).replace("nil", "1"));
+    }
+    return text.toString();
+  }
+
+  @Test
   void aRunInWhichEveryReadingOrWritingTransactionFailedIsUnknown() throws IOException {
     Files.writeString(directory.resolve("results.json"), "{\"nodes\":{}}");
     assertThat(check(events("txn [[:w 1 1]]") + event(":fail", "txn", "[[:r 1 nil]]")))

@@ -17,8 +17,10 @@ import dev.balsa.raft.harness.workload.Verdict;
 import dev.balsa.raft.harness.workload.Workload;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -62,11 +64,9 @@ public record Results(
     test.put("node-count", plan.nodes()).put("key-count", plan.settings().keys());
     test.put("consistency-models", plan.settings().consistency().name());
     test.put("availability", plan.availability()).put("seed", plan.seed());
+    Workload subject = plan.subject().workloads().of(plan.workload(), plan.settings());
     List<String> unanswered =
-        unanswered(
-            recording,
-            plan.subject().workloads().of(plan.workload(), plan.settings()),
-            "no reply came within " + plan.timeoutMillis() + " ms");
+        unanswered(recording, subject, "no reply came within " + plan.timeoutMillis() + " ms");
     Verdict stats = unanswered.isEmpty() ? Verdict.VALID : Verdict.UNKNOWN;
     stats(history, report.putObject("stats")).set("valid?", stats.word());
     Verdict available =
@@ -89,6 +89,7 @@ public record Results(
     // A node's problem ends the run early, which explains the missing faults.
     if (problems.isEmpty()) {
       warnings.addAll(nemesis.warnings());
+      warnings.addAll(lostProgress(recording, subject));
     }
     warnings.forEach(report.putArray("warnings")::add);
     Verdict all = findings.verdict().and(stats).and(available).and(faults).and(nodes);
@@ -205,6 +206,31 @@ public record Results(
     return neverAnswered(recording, workload, workload::revealsState)
         ? List.of("no request that reads succeeded" + LONGER_RUN)
         : List.of();
+  }
+
+  /**
+   * Nodes that stop answering cannot give a wrong answer, so the verdict stays valid. This notes it
+   * if that has lasted for the last quarter of the run; at least 3 s, and 30 s always suffice.
+   */
+  static List<String> lostProgress(Recording recording, Workload workload) {
+    History<ObjectNode, ObjectNode> history = recording.history();
+    LongSummaryStatistics calls =
+        history.stream().mapToLong(one -> one.call().nanos()).summaryStatistics();
+    OptionalLong lastSuccess =
+        history.stream()
+            .filter(one -> one.end() != null && recording.isAnswered(one, workload))
+            .mapToLong(one -> one.end().nanos())
+            .max();
+    if (lastSuccess.isEmpty()) {
+      return List.of();
+    }
+    double total = (double) (calls.getMax() - calls.getMin()) / 1e9;
+    double served = (double) (lastSuccess.getAsLong() - calls.getMin()) / 1e9;
+    return total - served < Math.max(3, Math.min(30, total / 4))
+        ? List.of()
+        : List.of(
+            "nothing succeeded after second %s of %s, so the rest of the run shows nothing; see the nodes' logs"
+                .formatted((long) Math.ceil(served), Math.round(total)));
   }
 
   private static boolean neverAnswered(

@@ -103,6 +103,7 @@ public final class StoredResults {
     if (unanswered.isEmpty()) {
       warnings.addAll(Results.unobserved(recording, workload));
     }
+    warnings.addAll(Results.lostProgress(recording, workload));
     warnings.forEach(report.putArray("warnings")::add);
     warnings.forEach(warning -> reasons.add("warning: " + warning));
     report.set("valid?", verdict.word());
