@@ -3,6 +3,8 @@ package dev.balsa.jdbc;
 
 import java.io.FileInputStream;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryType;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -11,14 +13,27 @@ import org.jspecify.annotations.NullMarked;
 /** What Linux counts, since the driver reports no use of memory. Always 0 on other systems. */
 @NullMarked
 final class ProcessCounters {
+  private static final String STATUS = "/proc/self/status";
+
   private ProcessCounters() {}
 
-  /** The memory that the whole process has allocated outside the heap. */
+  /**
+   * The memory that the whole process uses outside the heap, as an estimate of which only the
+   * changes count. SQLite's own limit would need its memory statistics, which the driver's build
+   * turns off, and would also fail commands.
+   */
   static long nativeBytes() {
-    long heap = Runtime.getRuntime().totalMemory();
-    long all = read("/proc/self/status", "VmData") << 10;
-    boolean wasHeapResized = heap != Runtime.getRuntime().totalMemory();
-    return wasHeapResized ? nativeBytes() : all == 0 ? 0 : all - heap;
+    // Resident pages, because some allocators never give up the addresses of freed memory.
+    long resident = (read(STATUS, "RssAnon") + read(STATUS, "VmSwap")) << 10;
+    return resident == 0 ? 0 : resident - touchedHeapBytes();
+  }
+
+  /** ZGC's heap is shared memory, which Linux counts apart. */
+  private static long touchedHeapBytes() {
+    return ManagementFactory.getMemoryPoolMXBeans().stream()
+        .filter(pool -> pool.getType() == MemoryType.HEAP && !pool.getName().startsWith("Z"))
+        .mapToLong(pool -> pool.getPeakUsage().getUsed())
+        .sum();
   }
 
   static long bytesWrittenByThread() {
