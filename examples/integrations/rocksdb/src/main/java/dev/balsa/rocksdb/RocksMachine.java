@@ -83,7 +83,7 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
   }
 
   private final List<RocksView> views = new ArrayList<>();
-  private final boolean overridesCommit = overridesCommit(getClass());
+  private final boolean overridesCommit = overrides(getClass(), "commit", long.class);
   private SafeOptions options;
   private MachineContext context;
   private Path directory;
@@ -291,7 +291,11 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
     try {
       commitOpenBatches(); // session rows are written only at a commit
       readSessionRows(
-          (key, row) -> lines.add("session row " + hex.formatHex(key) + " " + hex.formatHex(row)));
+          (key, row) -> {
+            if (isReplicatedSessionRow(key)) {
+              lines.add("session row " + hex.formatHex(key) + " " + hex.formatHex(row));
+            }
+          });
     } catch (RocksDBException e) {
       throw unreadable(e);
     } catch (IOException e) {
@@ -312,12 +316,20 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
 
   @Override
   protected void readSessionRows(BiConsumer<byte[], byte[]> rows) throws RocksDBException {
-    try (ReadOptions ordered = inOrder();
-        RocksIterator row = database().newIterator(ordered)) {
+    try (ReadOptions ordered = inOrder()) {
+      readSessionRows(ordered, new byte[0], rows);
+    } catch (RocksDBException e) {
+      throw RocksFailures.causedBy(RocksFailures.classify(directory, e), e);
+    }
+  }
+
+  private void readSessionRows(ReadOptions how, byte[] first, BiConsumer<byte[], byte[]> rows)
+      throws RocksDBException {
+    try (RocksIterator row = database().newIterator(how)) {
       if (options.hasForeignFormat) {
         row.seekToFirst();
       } else {
-        row.seek(new byte[] {SESSION}); // the last keys
+        row.seek(prefixed(SESSION, first)); // the last keys
       }
       for (; row.isValid(); row.next()) {
         byte[] key = row.key();
@@ -326,9 +338,39 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
         }
       }
       row.status(); // a read error ends the loop just as the last row does
-    } catch (RocksDBException e) {
-      throw RocksFailures.causedBy(RocksFailures.classify(directory, e), e);
     }
+  }
+
+  @Override
+  protected final @Nullable SessionLookup sessionLookup() {
+    // A subclass may store the rows elsewhere, where a lookup would miss them and run retries
+    // twice.
+    if (options.hasForeignFormat
+        || overrides(getClass(), "putSessionRow", byte[].class, byte[].class)) {
+      return null;
+    }
+    return new SessionLookup() {
+      @Override
+      public byte @Nullable [] get(byte[] key) throws IOException {
+        try {
+          return database().get(prefixed(SESSION, key));
+        } catch (RocksDBException e) {
+          throw RocksFailures.classify(directory, e);
+        }
+      }
+
+      @Override
+      public void read(byte[] first, byte[] end, BiConsumer<byte[], byte[]> rows)
+          throws IOException {
+        // The bound keeps RocksDB from stepping over the deleted keys behind it.
+        try (Slice bound = new Slice(prefixed(SESSION, end));
+            ReadOptions bounded = inOrder()) {
+          readSessionRows(bounded.setIterateUpperBound(bound), first, rows);
+        } catch (RocksDBException e) {
+          throw RocksFailures.classify(directory, e);
+        }
+      }
+    };
   }
 
   @Override
@@ -353,11 +395,11 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
     return commitsNow ? Long.MAX_VALUE : pending.bytes();
   }
 
-  private static boolean overridesCommit(Class<?> type) {
+  private static boolean overrides(Class<?> type, String method, Class<?>... parameters) {
     try {
-      return type.getDeclaredMethod("commit", long.class).getDeclaringClass() != RocksMachine.class;
+      return type.getDeclaredMethod(method, parameters).getDeclaringClass() != RocksMachine.class;
     } catch (NoSuchMethodException e) {
-      return overridesCommit(Objects.requireNonNull(type.getSuperclass()));
+      return overrides(Objects.requireNonNull(type.getSuperclass()), method, parameters);
     }
   }
 
@@ -397,6 +439,7 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
         RocksFiles.hasCurrent(directory) && !Files.exists(directory.resolve(SAFE_OPTIONS));
     configure(options.setCreateIfMissing(true));
     options.resetUnsafe();
+    options.addKeyFilters();
     // Stored data must open, and its group may have begun with these options.
     if (context.isStrict() && !options.ignored.isEmpty() && !RocksFiles.hasCurrent(directory)) {
       throw new IllegalArgumentException(

@@ -11,6 +11,7 @@ import org.rocksdb.AbstractComparator;
 import org.rocksdb.AbstractSlice;
 import org.rocksdb.AbstractWalFilter;
 import org.rocksdb.BlockBasedTableConfig;
+import org.rocksdb.BloomFilter;
 import org.rocksdb.BuiltinComparator;
 import org.rocksdb.ChecksumType;
 import org.rocksdb.CompactionStyle;
@@ -100,6 +101,29 @@ final class SafeOptions extends Options {
       blocks.setChecksumType(checksum).setIndexType(index);
     }
     return this;
+  }
+
+  /** Each command with a key looks up a row that does not exist, which a filter answers at once. */
+  void addKeyFilters() {
+    TableFormatConfig chosen = tableFormatConfig();
+    // Another comparator may take different bytes for equal, which a filter does not.
+    if (hasForeignFormat || !(chosen == null || chosen instanceof BlockBasedTableConfig)) {
+      return;
+    }
+    var blocks = chosen == null ? new BlockBasedTableConfig() : (BlockBasedTableConfig) chosen;
+    synchronized (blocks) {
+      if (blocks.filterPolicy() == null) {
+        try (BloomFilter filter = new BloomFilter(/* bitsPerKey= */ 10)) {
+          setTableFormatConfig(
+              blocks.setFilterPolicy(filter)); // which keeps a reference of its own
+        } finally {
+          blocks.setFilterPolicy(null);
+        }
+      }
+    }
+    if (memtablePrefixBloomSizeRatio() == 0) {
+      setMemtableWholeKeyFiltering(true).setMemtablePrefixBloomSizeRatio(0.02);
+    }
   }
 
   @Override

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.spi.TransientStorageException;
 import java.io.IOException;
@@ -53,6 +54,22 @@ class RocksTransactionTest {
 
       assertThat(machine.transactions().uncommittedBytes()).isPositive();
       assertThat(machine.run("get,a;get,b;get,c;scan,")).isEqualTo("[none, 2, none, b=2]");
+    }
+  }
+
+  @Test
+  void atLevel9ARetryFindsItsKeyInTheOpenBatchesAndInTheDatabase() throws Exception {
+    try (ScriptMachine machine = open()) {
+      machine.applyAll(List.of(new byte[] {1, 17, 0, 0, 0, 9}));
+      machine.flush().toCompletableFuture().join();
+      List<byte[]> retries = List.of(keyed("first", "put,a,1"), keyed("second", "put,a,2"));
+      assertThat(machine.applyAll(retries)).map(Applied::isDuplicate).containsExactly(true, false);
+      assertThat(machine.applyAll(retries)).allMatch(Applied::isDuplicate);
+
+      machine.flush().toCompletableFuture().join();
+      machine.reopenAfterFailure();
+      assertThat(machine.machineControl().orElseThrow().keepsKeysInDatabase()).isTrue();
+      assertThat(machine.applyAll(retries)).allMatch(Applied::isDuplicate);
     }
   }
 

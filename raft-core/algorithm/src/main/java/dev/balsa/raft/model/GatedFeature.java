@@ -127,6 +127,12 @@ public enum GatedFeature {
   /** JPA's pooled ids, and JDBI on a lazy proxy or in a kept transaction, fail their command. */
   SQL_DOUBTFUL_CONNECTIONS_REFUSED(9),
 
+  /**
+   * A database keeps the idempotency keys off the heap. No entry then changes all keys at once, and
+   * a new group gets a larger bound for them.
+   */
+  KEYS_IN_DATABASE(9),
+
   /** A remote port with TLS binds each new session to its client's certificate by default. */
   BOUND_SESSIONS(9);
 

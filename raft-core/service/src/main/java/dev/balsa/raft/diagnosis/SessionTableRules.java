@@ -54,9 +54,10 @@ final class SessionTableRules {
       return findings(detail, MAX_SESSIONS, (int) (factor * limits.maxSessions()));
     }
     long advised = mebibytes(factor * limits.maxBytes());
+    String space = table.keepsKeysInDatabase() ? "disk space for the database" : "heap";
     String detail =
-        "%s maxBytes=%s; for a table of %s MiB, first allow %s MiB of heap on each member"
-            .formatted(reached, limits.maxBytes(), advised, 2 * advised);
+        "%s maxBytes=%s; for a table of %s MiB, first allow %s MiB of %s on each member"
+            .formatted(reached, limits.maxBytes(), advised, 2 * advised, space);
     return findings(detail, MAX_MEBIBYTES, advised);
   }
 

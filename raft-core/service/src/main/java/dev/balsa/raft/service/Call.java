@@ -155,6 +155,9 @@ final class Call<R, T extends @Nullable Object> {
 
   private void onApplied(RaftNode<Applied<R>> node, Applied<R> applied) {
     RejectedException rejection = applied.rejection;
+    if (rejection != null && rejection.readyAtMillis > 0 && applied.clock != null) {
+      rejection.waitMillis = applied.clock.timer().millisUntil(rejection.readyAtMillis, node);
+    }
     if (rejection == null) {
       cancelDeadline();
       result.complete(answer.apply(applied));

@@ -74,10 +74,16 @@ final class ExpiryTimer {
    * The clock's reading after an entry, the limits then, and the member's timer.
    *
    * @param stopMillis the time that the next tick should not pass
+   * @param lastKeyMillis the time of the newest keys that the next tick should expire
    * @param wantsTick whether that tick should come at once
    */
   record Reading(
-      ExpiryTimer timer, long nowMillis, SessionLimits limits, long stopMillis, boolean wantsTick) {
+      ExpiryTimer timer,
+      long nowMillis,
+      SessionLimits limits,
+      long stopMillis,
+      long lastKeyMillis,
+      boolean wantsTick) {
     /** The longest tick that counts. */
     long maxTickMillis() {
       return limits.tickMillis();
@@ -88,6 +94,17 @@ final class ExpiryTimer {
     if (applied.clock != null) {
       applied.clock.timer().maybeSchedule(node, /* hasFailed= */ false);
     }
+  }
+
+  /** How long the session clock needs to reach this time, if the group keeps a leader. */
+  synchronized long millisUntil(long millis, RaftNode<?> node) {
+    Reading clock = reading;
+    if (clock == null) {
+      return 0;
+    }
+    return interval != null && interval.canAdvance(clock, node)
+        ? millis - interval.reached(node)
+        : millis - clock.nowMillis();
   }
 
   /** Delays the next tick by this time, which it does not count. 0 ends the pause. */
@@ -184,7 +201,7 @@ final class ExpiryTimer {
     intervalMillis = 2 * interval.millis();
     long target = Math.min(interval.reached(node), clock.stopMillis());
     return target > Math.max(interval.from(), clock.nowMillis())
-        ? new Operation.Tick(interval.from(), target - interval.from())
+        ? new Operation.Tick(interval.from(), target - interval.from(), clock.lastKeyMillis())
         : null;
   }
 

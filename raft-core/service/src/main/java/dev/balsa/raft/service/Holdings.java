@@ -28,7 +28,7 @@ final class Holdings {
     volatile long bytes;
 
     /** The part of {@link #bytes} that its keys take. */
-    long keyBytes;
+    volatile long keyBytes;
 
     /** For reports only. Keys do not store it, so after a restore it can be 0 until a call. */
     private volatile int percent;
@@ -37,11 +37,19 @@ final class Holdings {
       this.owner = owner;
     }
 
-    private Share shareOf(SessionLimits limits) {
+    /** What its sessions and their results take. */
+    long sessionBytes() {
+      return bytes - keyBytes;
+    }
+
+    private Share shareOf(SessionLimits limits, boolean hasLargeBound) {
       Session.Owner caller = new Session.Owner(owner, percent, false);
-      long maxBytes = caller.shareOf(limits.maxBytes);
       int maxSessions = (int) caller.shareOf(limits.maxSessions);
-      return new Share(owner, caller.sharePercent(), bytes, maxBytes, sessions, maxSessions);
+      long maxBytes = caller.shareOf(limits.maxBytes);
+      long maxOnHeap = caller.shareOf(limits.maxSessionBytes());
+      return hasLargeBound && (double) sessionBytes() / maxOnHeap > (double) bytes / maxBytes
+          ? new Share(owner, percent, sessionBytes(), maxOnHeap, sessions, maxSessions)
+          : new Share(owner, percent, bytes, maxBytes, sessions, maxSessions);
     }
   }
 
@@ -95,10 +103,10 @@ final class Holdings {
     }
   }
 
-  Optional<Share> fullest(SessionLimits limits) {
+  Optional<Share> fullest(SessionLimits limits, boolean hasLargeBound) {
     return byOwner.values().stream()
         .filter(holding -> holding.percent > 0)
-        .map(holding -> holding.shareOf(limits))
+        .map(holding -> holding.shareOf(limits, hasLargeBound))
         .max(Comparator.comparingDouble(Share::usedRatio));
   }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import static dev.balsa.raft.model.GatedFeature.KEYS_IN_DATABASE;
+
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.quorum.Quorum;
 import dev.balsa.raft.release.WrongBuildException;
@@ -48,6 +50,9 @@ final class RecordedSettings implements MachineControl.Settings, Shapes.Source {
 
   private volatile boolean hasState;
   private volatile boolean isImported;
+
+  /** Whether the machines of all members can keep the idempotency keys off the heap. */
+  volatile boolean hasDiskForKeys;
 
   RecordedSettings(Shapes own) {
     if (own.isRecordable()) {
@@ -111,7 +116,10 @@ final class RecordedSettings implements MachineControl.Settings, Shapes.Source {
 
   @Override
   public byte[] featureLevelEntry(int level) {
-    return Operation.CODEC.encode(new Operation.Level(level));
+    // An older group has recorded a lower level first.
+    boolean grantsLargeBound =
+        hasDiskForKeys && KEYS_IN_DATABASE.isOn(level) && current.featureLevel() == 0;
+    return Operation.CODEC.encode(new Operation.Level(level, grantsLargeBound));
   }
 
   void apply(Operation.Settings entry, SessionRows rows) throws IOException {

@@ -6,6 +6,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -41,6 +42,14 @@ public final class RejectedException extends RaftException {
 
   /** The group's {@code maxUnacknowledged}, if the attempt exceeded it; otherwise 0. */
   transient int window;
+
+  /** The session clock's time at which a new key finds space; 0 if that is unknown. */
+  transient long readyAtMillis;
+
+  /** The time until then. */
+  long waitMillis;
+
+  boolean isDuplicate;
 
   RejectedException(Reason reason, String detail) {
     this(reason, detail, "", 0, 0);
@@ -176,6 +185,20 @@ public final class RejectedException extends RaftException {
   /** Why the attempt was rejected. */
   public Reason reason() {
     return reason;
+  }
+
+  /** Whether the state machine has rejected an earlier attempt, and this is the stored answer. */
+  public boolean isDuplicate() {
+    return isDuplicate;
+  }
+
+  /**
+   * If idempotency keys have filled the session table or the caller's share: how long it takes from
+   * this rejection until enough of them have expired. Otherwise zero. Other calls can take the
+   * space first.
+   */
+  public Duration retryAfter() {
+    return Duration.ofMillis(Math.max(0, waitMillis));
   }
 
   /** True only for {@link Reason#RESULT_UNREADABLE} and {@link Reason#SKIPPED}. */

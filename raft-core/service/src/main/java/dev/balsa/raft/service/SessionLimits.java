@@ -17,31 +17,51 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class SessionLimits {
-  /** The limits of a new group. Part of the stored format: replaying a log depends on them. */
-  public static final SessionLimits DEFAULT = new SessionLimits(10_000, 64L << 20, 1024, 3_600_000);
+  /**
+   * The limits of a new group. Part of the stored format: replaying a log depends on them. A group
+   * that is founded on SQLite or RocksDB has a {@code maxBytes} of 4 GiB instead, and keeps it
+   * under these limits and their copies, until one comes from {@link #withMaxBytes}.
+   */
+  public static final SessionLimits DEFAULT =
+      new SessionLimits(10_000, 64L << 20, false, 1024, 3_600_000);
+
+  /**
+   * Part of the stored format too. 2,000 UUID keys a second take 1.3 GB in an hour and an eighth,
+   * which stays below the alert at three quarters of one caller's default share.
+   */
+  static final long DATABASE_MAX_BYTES = 4L << 30;
 
   private static final Duration MIN_TIME_TO_LIVE = Duration.ofSeconds(1);
   private static final Duration MAX_TIME_TO_LIVE = Duration.ofDays(365);
 
   final int maxSessions;
   final long maxBytes;
+
+  /** Whether {@link #maxBytes} comes from {@link #withMaxBytes}. Not stored. */
+  private final boolean hasChosenBytes;
+
   final int maxUnacknowledged;
   final long timeToLiveMillis;
 
   private SessionLimits(
-      int maxSessions, long maxBytes, int maxUnacknowledged, long timeToLiveMillis) {
+      int maxSessions,
+      long maxBytes,
+      boolean hasChosenBytes,
+      int maxUnacknowledged,
+      long timeToLiveMillis) {
     requirePositive("maxSessions", maxSessions);
     requirePositive("maxBytes", maxBytes);
     requirePositive("maxUnacknowledged", maxUnacknowledged);
     this.maxSessions = maxSessions;
     this.maxBytes = maxBytes;
+    this.hasChosenBytes = hasChosenBytes;
     this.maxUnacknowledged = maxUnacknowledged;
     this.timeToLiveMillis = timeToLiveMillis;
   }
 
   /** A copy with this many open sessions at most; at least 1, by default 10,000. */
   public SessionLimits withMaxSessions(int count) {
-    return new SessionLimits(count, maxBytes, maxUnacknowledged, timeToLiveMillis);
+    return new SessionLimits(count, maxBytes, hasChosenBytes, maxUnacknowledged, timeToLiveMillis);
   }
 
   /**
@@ -51,9 +71,13 @@ public final class SessionLimits {
    *
    * <p>From feature level 7, keys that fill the table stop only new keys: sessions and their
    * results may then take another 16 MiB, or this many bytes if that is less.
+   *
+   * <p>From feature level 9, SQLite and RocksDB keep the keys on disk alone. In a group that was
+   * founded so, the default is 4 GiB, of which sessions and their results may take 64 MiB. Above
+   * that default, they may take a 64th.
    */
   public SessionLimits withMaxBytes(long bytes) {
-    return new SessionLimits(maxSessions, bytes, maxUnacknowledged, timeToLiveMillis);
+    return new SessionLimits(maxSessions, bytes, true, maxUnacknowledged, timeToLiveMillis);
   }
 
   /**
@@ -61,7 +85,7 @@ public final class SessionLimits {
    * session's cached results and commands in flight; at least 1, by default 1,024.
    */
   public SessionLimits withMaxUnacknowledged(int count) {
-    return new SessionLimits(maxSessions, maxBytes, count, timeToLiveMillis);
+    return new SessionLimits(maxSessions, maxBytes, hasChosenBytes, count, timeToLiveMillis);
   }
 
   /**
@@ -72,7 +96,8 @@ public final class SessionLimits {
     if (time.compareTo(MIN_TIME_TO_LIVE) < 0 || time.compareTo(MAX_TIME_TO_LIVE) > 0) {
       throw new IllegalArgumentException("timeToLive must be 1 second to 365 days, but is " + time);
     }
-    return new SessionLimits(maxSessions, maxBytes, maxUnacknowledged, time.toMillis());
+    return new SessionLimits(
+        maxSessions, maxBytes, hasChosenBytes, maxUnacknowledged, time.toMillis());
   }
 
   /** The most open sessions. */
@@ -106,6 +131,16 @@ public final class SessionLimits {
     if (value < 1) {
       throw new IllegalArgumentException(name + " must be at least 1, but is " + value);
     }
+  }
+
+  /** What stays on the heap at most, in a group that began with {@link #DATABASE_MAX_BYTES}. */
+  long maxSessionBytes() {
+    return Math.max(DEFAULT.maxBytes, maxBytes / (DATABASE_MAX_BYTES / DEFAULT.maxBytes));
+  }
+
+  /** Whether the caller has chosen the value that would otherwise stand for the group's default. */
+  boolean hasChosenDefaultBytes() {
+    return hasChosenBytes && maxBytes == DEFAULT.maxBytes;
   }
 
   /** An eighth of the time to live, rounded up. */

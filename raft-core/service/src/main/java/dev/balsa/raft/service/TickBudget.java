@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -23,22 +20,11 @@ final class TickBudget {
 
   private static final int MAX_KEYS = 8192;
 
-  /** The rows of keys, live and expired. */
-  private final NavigableMap<Long, int[]> rowsByTime = new TreeMap<>();
-
   /** Since the last tick. */
   private long newKeys;
 
   private long callers;
   private long rowsPerTick;
-
-  void count(long millis, int sign) {
-    int[] rows = rowsByTime.computeIfAbsent(millis, time -> new int[1]);
-    rows[0] += sign;
-    if (rows[0] == 0) {
-      rowsByTime.remove(millis);
-    }
-  }
 
   void onNewKey() {
     newKeys++;
@@ -61,16 +47,8 @@ final class TickBudget {
     return newKeys >= Math.max(KEYS, Math.min(MAX_KEYS, callers * KEYS_PER_CALLER));
   }
 
-  /** The time that the next tick should not pass, if rows are due at this age. */
-  long nextStopMillis(long ageMillis) {
-    long limit = Math.max(KEYS, rowsPerTick);
-    long covered = 0;
-    for (Map.Entry<Long, int[]> rows : rowsByTime.entrySet()) {
-      if (covered > 0 && covered + rows.getValue()[0] > limit) {
-        return rows.getKey() + ageMillis - 1;
-      }
-      covered += rows.getValue()[0];
-    }
-    return Long.MAX_VALUE;
+  /** How many rows of keys the next tick should expire at most. */
+  long rowsPerTick() {
+    return Math.max(KEYS, rowsPerTick);
   }
 }

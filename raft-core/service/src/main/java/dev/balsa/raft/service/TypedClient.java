@@ -8,6 +8,7 @@ import dev.balsa.raft.load.Origin;
 import dev.balsa.raft.load.Overload;
 import dev.balsa.raft.load.SessionWindow;
 import dev.balsa.raft.load.Source;
+import dev.balsa.raft.model.GatedFeature;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.OutcomeUnknownException;
@@ -348,7 +349,10 @@ public final class TypedClient<C, R> {
     return this.<@Nullable Void>start(
         first -> {
           Objects.requireNonNull(limits, "the limits are null");
-          byte[] entry = Operation.CODEC.encode(new Operation.RestampingLimits(limits));
+          boolean isExact =
+              limits.hasChosenDefaultBytes()
+                  && GatedFeature.KEYS_IN_DATABASE.isOn(first.status().membership().featureLevel());
+          byte[] entry = Operation.CODEC.encode(new Operation.RestampingLimits(limits, isExact));
           return node -> node.proposeChecked(CheckedEntry.of(entry));
         },
         Duration.ZERO,

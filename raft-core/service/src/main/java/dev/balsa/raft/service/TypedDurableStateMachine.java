@@ -14,6 +14,7 @@ import dev.balsa.raft.spi.MachineControl;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -238,6 +239,35 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
   /** Passes the key and value of every committed session row to {@code rows}, in any order. */
   protected abstract void readSessionRows(BiConsumer<byte[], byte[]> rows) throws Exception;
 
+  /** Reads committed session rows by their keys. It is called as {@code apply} is. */
+  protected interface SessionLookup {
+    /** The value of the row with this key, or null. */
+    byte @Nullable [] get(byte[] key) throws Exception;
+
+    /** Passes on the rows from {@code first} to below {@code end}, as unsigned bytes compare. */
+    void read(byte[] first, byte[] end, BiConsumer<byte[], byte[]> rows) throws Exception;
+  }
+
+  /**
+   * Override this if the database is on disk and can find a session row by its key. From feature
+   * level 9, the idempotency keys then take no heap, and a new group gets a larger bound for them;
+   * see {@link SessionLimits#withMaxBytes}. Called whenever the database has been opened or
+   * replaced. All members must answer alike.
+   *
+   * @return null, the default, to keep all keys on the heap
+   */
+  protected @Nullable SessionLookup sessionLookup() {
+    return null;
+  }
+
+  /**
+   * Whether replicas agree on the session row with this key. The others list a database's
+   * idempotency keys for expiry, and a comparison of replicas must leave them out.
+   */
+  protected static boolean isReplicatedSessionRow(byte[] key) {
+    return key.length == 0 || key[0] != StoredKeys.LOCAL;
+  }
+
   /**
    * Whether the session rows show that the group has refused a migration that is in its log. For
    * {@link #openDatabase}, which must then not change the schema: a new member replays that
@@ -390,7 +420,7 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
             }
             return index;
           });
-      table.restore(imported);
+      restore(imported);
       control.publish();
       requireStored();
       witness(index);
@@ -555,7 +585,7 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
       if (witness != null && stored.storedHeader() == null) {
         witness.requireNoRowsAt(index);
       }
-      table.restore(stored);
+      restore(stored);
       facts.load(table.rows, index); // first, because it has the remedy for a wrong build
       control.load(table.rows);
       control.publish();
@@ -595,10 +625,39 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
   }
 
   private SessionRows storedRows() throws Exception {
-    return SessionRows.load(this::readSessionRows);
+    SessionLookup lookup = sessionLookup();
+    StoredKeys keys = lookup == null ? null : StoredKeys.open(key -> lookUp(lookup, key));
+    if (lookup == null || keys == null) {
+      return SessionRows.load(this::readSessionRows);
+    }
+    return SessionRows.<Exception>load(
+        rows -> {
+          lookup.read(SessionRows.HEADER, new byte[] {SessionRows.KEY}, rows);
+          lookup.read(new byte[] {SessionRows.CONTROL}, new byte[] {StoredKeys.LOCAL}, rows);
+        },
+        keys);
+  }
+
+  private void restore(SessionRows rows) {
+    SessionLookup lookup = sessionLookup();
+    rows.database = lookup == null ? null : key -> lookUp(lookup, key);
+    // During a move, other members would have to keep that many keys on their heaps.
+    control.settings.hasDiskForKeys = lookup != null && !succeedsHeap();
+    table.restore(rows);
+  }
+
+  private static byte @Nullable [] lookUp(SessionLookup lookup, byte[] key) {
+    try {
+      return lookup.get(key);
+    } catch (Exception e) {
+      throw new IllegalStateException("cannot read a session row: " + e.getMessage(), e);
+    }
   }
 
   private static IOException asIoException(Exception e) {
+    if (e instanceof UncheckedIOException unchecked) {
+      return Objects.requireNonNull(unchecked.getCause());
+    }
     return e instanceof IOException io ? io : new IOException(e);
   }
 

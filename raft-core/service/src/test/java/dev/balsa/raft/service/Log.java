@@ -70,6 +70,7 @@ final class Log {
     if (machine instanceof Total.Durable old) {
       old.flush().toCompletableFuture().join();
       Total.Durable next = new Total.Durable(old.file);
+      next.looksUpKeys = old.looksUpKeys;
       next.open(null);
       machine = next;
     } else {

@@ -98,14 +98,15 @@ class ShortTicksTest {
   @Test
   void aTickCoversMoreRowsWhenMoreKeysArriveBetweenTicks() {
     TickBudget budget = new TickBudget();
+    KeyTimes times = new KeyTimes();
     for (int row = 0; row < 10_000; row++) {
-      budget.count(row / 100, 1);
+      times.add(row / 100, 1, 0);
     }
-    assertThat(budget.nextStopMillis(9000)).isEqualTo(9001);
+    assertThat(times.firstTimeBeyond(budget.rowsPerTick())).isEqualTo(2);
     for (int key = 0; key < 1000; key++) {
       budget.onNewKey();
     }
     budget.onTick();
-    assertThat(budget.nextStopMillis(9000)).isEqualTo(9039);
+    assertThat(times.firstTimeBeyond(budget.rowsPerTick())).isEqualTo(40);
   }
 }

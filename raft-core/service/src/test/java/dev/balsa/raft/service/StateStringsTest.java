@@ -210,7 +210,7 @@ class StateStringsTest {
   void anImportIntoADatabaseReadsOne(@TempDir Path directory) throws IOException {
     List<String> imported = new ArrayList<>();
     Total.Durable database =
-        new Total.Durable(directory.resolve("db")) {
+        new Total.Importing(directory.resolve("db")) {
           @Override
           protected void importDatabase(DataInputStream state, Map<byte[], byte[]> rows, long index)
               throws IOException {

@@ -70,7 +70,7 @@ class StoredFormatTest {
   }
 
   private Total.Durable durable() {
-    return new Total.Durable(directory.resolve("db"));
+    return new Total.Importing(directory.resolve("db"));
   }
 
   private static void assertEntry(Operation operation, String expected) throws IOException {
@@ -84,6 +84,7 @@ class StoredFormatTest {
 
   @Test
   void entries() throws IOException {
+    SessionLimits stored = SessionLimits.DEFAULT.withMaxBytes(64 << 20);
     byte[] payload = {(byte) 0xab};
     assertEntry(new Operation.Plain(payload), "01 00 ab");
     assertEntry(new Operation.Keyed("é", payload), "01 01 00000002 c3a9 ab");
@@ -96,7 +97,11 @@ class StoredFormatTest {
     assertEntry(
         new Operation.Fenced(9, new Operation.Keyed("k", payload)),
         "01 09 0000000000000009 00000001 6b ab");
-    assertEntry(new Operation.RestampingLimits(SessionLimits.DEFAULT), "01 08" + DEFAULT_LIMITS);
+    assertEntry(new Operation.RestampingLimits(stored), "01 08" + DEFAULT_LIMITS);
+    assertEntry(new Operation.RestampingLimits(stored, true), "01 08" + DEFAULT_LIMITS + "01");
+    assertEntry(new Operation.Level(9, true), "01 11 00000009 01");
+    assertEntry(
+        new Operation.Tick(1, 2, 3), "01 05 0000000000000001 0000000000000002 0000000000000003");
     assertEntry(new Operation.Open(), "01 03");
     Session.Owner owner = new Session.Owner(5, 50, true);
     assertEntry(Operation.owned(owner, new Operation.Open()), "01 10 0000000000000005 32 01 01 03");
@@ -105,7 +110,7 @@ class StoredFormatTest {
         "01 10 0000000000000005 32 01 01 09 0000000000000009 00000001 6b ab");
     assertEntry(new Operation.Close(7), "01 04 0000000000000007");
     assertEntry(new Operation.Tick(1, 2), "01 05 0000000000000001 0000000000000002");
-    assertEntry(new Operation.Limits(SessionLimits.DEFAULT), "01 06" + DEFAULT_LIMITS);
+    assertEntry(new Operation.Limits(stored), "01 06" + DEFAULT_LIMITS);
   }
 
   @Test
@@ -164,7 +169,7 @@ class StoredFormatTest {
   void machineThatStoresNoRowsFailsAtItsFirstKey() {
     Log log =
         new Log(
-            new Total.Durable(directory.resolve("db")) {
+            new Total.Importing(directory.resolve("db")) {
               @Override
               protected void putSessionRow(byte[] key, byte[] value) {}
             });
@@ -192,7 +197,7 @@ class StoredFormatTest {
     Total.Durable source = durable();
     filled(source);
     source.checkpoint(directory.resolve("checkpoint"));
-    Total.Durable target = new Total.Durable(directory.resolve("other"));
+    Total.Durable target = new Total.Importing(directory.resolve("other"));
     Log log = new Log(target);
     log.apply(new Operation.Keyed("old", Log.amount(1)));
     target.install(directory.resolve("checkpoint"), 4);
@@ -257,7 +262,7 @@ class StoredFormatTest {
   void machineMayHaveNoResults() {
     Log log =
         new Log(
-            new Total.Durable(directory.resolve("db")) {
+            new Total.Importing(directory.resolve("db")) {
               @Override
               protected Long apply(Long amount, long index) {
                 return null;

@@ -37,8 +37,10 @@ interface Total extends StateMachine<Applied<Long>> {
     final Path file;
     Contents committed = new Contents(0, 0, Map.of());
     int commits;
-    private long total;
-    private Map<String, String> rows = new TreeMap<>();
+    boolean looksUpKeys;
+    int rowsRead;
+    long total;
+    Map<String, String> rows = new TreeMap<>();
 
     Durable(Path file) {
       super(Codec.LONG, Codec.LONG);
@@ -82,7 +84,31 @@ interface Total extends StateMachine<Applied<Long>> {
 
     @Override
     protected void readSessionRows(BiConsumer<byte[], byte[]> to) {
+      rowsRead += committed.rows().size();
       committed.rows().forEach((key, value) -> to.accept(HEX.parseHex(key), HEX.parseHex(value)));
+    }
+
+    @Override
+    protected SessionLookup sessionLookup() {
+      if (!looksUpKeys) {
+        return null;
+      }
+      return new SessionLookup() {
+        @Override
+        public byte[] get(byte[] key) {
+          rowsRead++;
+          String value = committed.rows().get(HEX.formatHex(key));
+          return value == null ? null : HEX.parseHex(value);
+        }
+
+        @Override
+        public void read(byte[] first, byte[] end, BiConsumer<byte[], byte[]> to) {
+          var range =
+              new TreeMap<>(committed.rows()).subMap(HEX.formatHex(first), HEX.formatHex(end));
+          rowsRead += range.size();
+          range.forEach((key, value) -> to.accept(HEX.parseHex(key), HEX.parseHex(value)));
+        }
+      };
     }
 
     @Override
@@ -115,6 +141,16 @@ interface Total extends StateMachine<Applied<Long>> {
     }
 
     @Override
+    public void close() {}
+  }
+
+  /** Succeeds a machine on the heap. */
+  class Importing extends Durable {
+    Importing(Path file) {
+      super(file);
+    }
+
+    @Override
     protected void importDatabase(DataInputStream state, Map<byte[], byte[]> sessions, long index)
         throws IOException {
       total = Codec.LONG.read(state);
@@ -123,8 +159,5 @@ interface Total extends StateMachine<Applied<Long>> {
       commit(index);
       Files.write(file, CONTENTS.encode(committed));
     }
-
-    @Override
-    public void close() {}
   }
 }

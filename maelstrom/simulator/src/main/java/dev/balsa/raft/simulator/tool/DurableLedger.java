@@ -44,9 +44,12 @@ public class DurableLedger extends StoredMachine<byte[]> implements SessionServi
     commitPending();
     StringBuilder text = new StringBuilder();
     store().rows(CLIENT).forEach((key, row) -> text.append(key + ": " + entryOf(row) + "\n"));
-    store()
-        .rows(SESSION)
-        .forEach((key, row) -> text.append(key + ": " + HEX.formatHex(row) + "\n"));
+    readSessionRows(
+        (key, row) -> {
+          if (isReplicatedSessionRow(key)) {
+            text.append(SESSION + HEX.formatHex(key) + ": " + HEX.formatHex(row) + "\n");
+          }
+        });
     return text.toString();
   }
 }

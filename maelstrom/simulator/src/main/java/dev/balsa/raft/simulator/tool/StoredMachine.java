@@ -9,6 +9,7 @@ import dev.balsa.raft.spi.MachineContext;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -80,6 +81,27 @@ abstract class StoredMachine<C> extends TypedDurableStateMachine<C, Long> implem
     store()
         .rows(SESSION)
         .forEach((key, value) -> rows.accept(HEX.parseHex(key.substring(SESSION.length())), value));
+  }
+
+  @Override
+  protected SessionLookup sessionLookup() {
+    return new SessionLookup() {
+      @Override
+      public byte @Nullable [] get(byte[] key) {
+        byte[] value = store().get(SESSION + HEX.formatHex(key));
+        return value.length == 0 ? null : value;
+      }
+
+      @Override
+      public void read(byte[] first, byte[] end, BiConsumer<byte[], byte[]> rows) {
+        readSessionRows(
+            (key, value) -> {
+              if (Arrays.compareUnsigned(key, first) >= 0 && Arrays.compareUnsigned(key, end) < 0) {
+                rows.accept(key, value);
+              }
+            });
+      }
+    };
   }
 
   @Override
