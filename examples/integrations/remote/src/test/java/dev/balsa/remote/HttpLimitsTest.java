@@ -8,8 +8,12 @@ import static dev.balsa.remote.RawHttp.head;
 import static dev.balsa.remote.RawHttp.post;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.SessionLimits;
+import dev.balsa.raft.service.TypedClient;
 import dev.balsa.remote.proto.DataGrpc;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -187,11 +191,60 @@ class HttpLimitsTest extends RemoteFixture {
   }
 
   @Test
+  void aBodyInChunksTooSmallToEverFitIsTooLarge() throws Exception {
+    start(server -> server.memoryBytes(40 << 20));
+    connect()
+        .call(command(CHUNKED) + "1\r\n \r\n".repeat(400_000))
+        .assertProblem(413, "TOO_LARGE", "send it in larger pieces");
+    assertTotalAndNoMemory(0);
+  }
+
+  @Test
+  void theLongestIdleConnectionGivesItsPlaceToANewCaller() throws Exception {
+    start(server -> server.maxConnections(3));
+    RawHttp busy = connect();
+    assertThat(busy.call(command("Content-Length: 1", EXPECT)).status()).isEqualTo(100);
+    RawHttp recent = connect();
+    RawHttp longest = connect();
+    for (RawHttp http : List.of(recent, longest, recent)) {
+      http.call(post(ADD, "0", MAY_REPEAT)).ok();
+      await(() -> memory() == 0);
+    }
+    connect().call(post(ADD, "1", MAY_REPEAT)).ok();
+    longest.assertEnded();
+    recent.call(post(ADD, "1", MAY_REPEAT)).ok();
+    assertThat(busy.call("1").ok()).isEqualTo("\"3\"");
+    assertThat(metric(host.server, "connections_refused")).isZero();
+  }
+
+  @Test
+  void retryAfterSaysWhenANewKeyFindsSpace() throws Exception {
+    start(server -> server);
+    SessionLimits small =
+        SessionLimits.DEFAULT.withMaxBytes(2000).withTimeToLive(Duration.ofSeconds(4));
+    TypedClient.of(Codec.LONG, host.node).changeLimits(small).get();
+    RawHttp http = connect();
+    RawHttp.Reply reply;
+    int key = 0;
+    do {
+      reply = http.call(post(ADD, "1", "Idempotency-Key: " + ++key));
+    } while (reply.status() == 200);
+    reply.assertProblem(429, "LIMIT_REACHED", "maxBytes");
+    long seconds = Long.parseLong(reply.headers().get("Retry-After"));
+    assertThat(seconds).isBetween(2L, 6L);
+    Thread.sleep(1000 * seconds);
+    // RetryAfterTest checks the exact time, on a clock that no load can delay.
+    String retry = post(ADD, "1", "Idempotency-Key: " + key);
+    await(() -> http.call(retry).status() == 200);
+  }
+
+  @Test
   void httpCallersTakeNoConnectionOfTheGrpcPort() throws Exception {
     start(server -> server.maxConnections(2));
-    connect().call(head("GET /queries")).ok();
+    String unfinished = command("Content-Length: 1", EXPECT);
+    assertThat(connect().call(unfinished).status()).isEqualTo(100);
     RawHttp second = connect();
-    second.call(head("GET /queries")).ok();
+    assertThat(second.call(unfinished).status()).isEqualTo(100);
     connect().assertEnded();
     assertThat(metric(host.server, "connections_refused")).isOne();
     assertThat(client(host.address).execute(1L).get().value()).isOne();

@@ -3,11 +3,13 @@ package dev.balsa.remote;
 
 import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
 import static dev.balsa.raft.waiting.Waits.DEADLINE;
+import static dev.balsa.remote.RawHttp.JSON;
 import static dev.balsa.remote.RawHttp.MAY_REPEAT;
 import static dev.balsa.remote.RawHttp.head;
 import static dev.balsa.remote.RawHttp.post;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.RejectedException;
@@ -15,6 +17,7 @@ import dev.balsa.raft.service.TypedStateMachine;
 import dev.balsa.remote.RawHttp.Reply;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -213,6 +216,57 @@ class HttpRoutesTest extends RemoteFixture {
     call(head("GET /queries/Echo")).assertProblem(400, "QUERY_FAILED", "text");
     call(head("GET /shards/7/queries/Balance")).assertProblem(404, "UNKNOWN_SHARD", "");
     assertBalance(9);
+  }
+
+  @Test
+  void aBodyIsNeverReadInAnotherCharsetThanItDeclares() throws Exception {
+    // In GBK, the two bytes of this letter are U+5973.
+    String echo = post("/queries/Echo", "{\"text\": \"\u016e\", \"isLoud\": false}");
+    for (String other : List.of("GBK", "\"gbk\"", "ISO-8859-1", "UTF-16", "UTF-7")) {
+      call(echo.replace(JSON, JSON + "; Charset=" + other))
+          .assertProblem(415, "INVALID", "encode the body in UTF-8");
+    }
+    for (String same : List.of("utf-8", "\"UTF-8\"", "utf8;")) {
+      assertThat(call(echo.replace(JSON, JSON + ";charset=" + same)).ok()).contains("\u016e");
+    }
+    String ascii = echo.replace("\u016e", "ab").replace(JSON, JSON + "; charset=ISO-8859-1");
+    assertThat(call(ascii).ok()).isEqualTo("\"ab\"");
+  }
+
+  @Test
+  void aBooleanInAUrlMayHaveAnyCase() throws Exception {
+    assertThat(call(head("GET /queries/Echo?text=a&isLoud=True")).ok()).isEqualTo("\"a!\"");
+    assertThat(call(head("GET /queries/Echo?text=a&isLoud=FALSE")).ok()).isEqualTo("\"a\"");
+  }
+
+  @Test
+  void aStoredRejectionIsMarkedAsReplayed() throws Exception {
+    assertThat(change(-1, "Idempotency-Key: a").headers()).doesNotContainKey("Idempotent-Replayed");
+    change(5, "Idempotency-Key: b").ok();
+    Reply repeat = change(-1, "Idempotency-Key: a");
+    repeat.assertProblem(422, "DECLINED", "overdrawn");
+    assertThat(repeat.headers()).containsEntry("Idempotent-Replayed", "true");
+  }
+
+  @Test
+  void malformedJsonIsRefusedWithItsCause() throws Exception {
+    Map.of(
+            "{\"text\": \"//'\\\"\", \"isLoud\": true,\n}",
+            "a trailing comma",
+            "{\"text\": \"a,}\" /* why */}",
+            "a comment",
+            "// why\n{}",
+            "a comment",
+            "{'text': 'a'}",
+            "single or typographic quotes",
+            "{\"text\": \"a\", \"isLoud\": None}",
+            "the word None",
+            "{\"text\": \"" + "\\n".repeat(500_000),
+            "one complete value")
+        .forEach(
+            (json, cause) ->
+                assertDoesNotThrow(() -> call(post("/queries/Echo", json)))
+                    .assertProblem(400, "QUERY_FAILED", cause));
   }
 
   @Test

@@ -94,6 +94,7 @@ final class RawHttp implements AutoCloseable {
       return head;
     }
     assertThat(head.headers).containsEntry("Cache-Control", "no-store");
+    assertThat(head.headers.get("Date")).matches("\\w{3}, \\d\\d \\w{3} \\d{4} [\\d:]{8} GMT");
     assertThat(head.headers.keySet()).noneMatch(name -> name.matches("(?i)access-control.*"));
     byte[] body = in.readNBytes(Integer.parseInt(head.headers.get("Content-Length")));
     return new Reply(head.status, head.headers, new String(body, UTF_8).strip());

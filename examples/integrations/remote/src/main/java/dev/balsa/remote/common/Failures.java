@@ -3,6 +3,7 @@ package dev.balsa.remote.common;
 
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.shard.ShardException;
 import dev.balsa.remote.proto.Failure;
 import io.grpc.Metadata;
@@ -85,6 +86,9 @@ public final class Failures {
       if (refused.code().equals(RefusedException.HALTED)) {
         failure.setDetail(refused.refusal().detail()); // its message begins with STOPPED
       }
+    } else if (e instanceof RejectedException rejection) {
+      failure.setDuplicate(rejection.isDuplicate());
+      failure.setRetryAfterMillis(rejection.retryAfter().toMillis());
     } else if (e instanceof ShardException shard) {
       shard.replicas().forEach(host -> host.clientAddress().ifPresent(failure::addHosts));
     }

@@ -36,6 +36,7 @@ import org.jspecify.annotations.Nullable;
 public final class JsonToBytes {
   private static final int MAX_QUOTED_CHARS = 120;
 
+  private final String json;
   private final JsonReader in;
   private final int maxBytes;
   private final Spellings spellings = new Spellings();
@@ -45,6 +46,7 @@ public final class JsonToBytes {
   private final @Nullable Shaped checker;
 
   private JsonToBytes(String json, int maxBytes, @Nullable Shaped checker) {
+    this.json = json;
     this.checker = checker;
     this.in = new JsonReader(new StringReader(json));
     this.maxBytes = maxBytes;
@@ -73,9 +75,7 @@ public final class JsonToBytes {
       return bytes;
     } catch (IOException e) {
       // Gson's own message advises to make the parser lenient.
-      throw error(
-          in.getPath(),
-          "malformed JSON; send one complete value, with names, strings and very long numbers in double quotes");
+      throw error(in.getPath(), "malformed JSON; " + JsonMistakes.describe(json));
     }
   }
 

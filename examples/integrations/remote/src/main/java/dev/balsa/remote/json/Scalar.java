@@ -136,8 +136,9 @@ record Scalar<T>(
   }
 
   private static boolean parseBoolean(String text) {
-    require(text.equals("true") || text.equals("false"));
-    return text.equals("true");
+    // Python, .NET and PowerShell write True into a URL.
+    require(text.equalsIgnoreCase("true") || text.equalsIgnoreCase("false"));
+    return text.equalsIgnoreCase("true");
   }
 
   private static char parseCharacter(String text) {

@@ -58,6 +58,28 @@ final class MemoryBudget {
     return scarceUntilNanos - System.nanoTime() > 0;
   }
 
+  /**
+   * Whether an incoming message that already holds {@code held} bytes could get these as well, if
+   * the server had nothing else to do. If not, a retry is useless.
+   */
+  private boolean fitsAlone(long held, long bytes) {
+    return capacity - held - bytes >= inputMargin(bytes, held, 0);
+  }
+
+  private long inputMargin(long bytes, long held, long runningBytes) {
+    long margin = margin(held, 4);
+    if (bytes <= SMALL_BYTES) {
+      return margin;
+    }
+    // It must also be able to pay for its frames, and then to run.
+    long toFinish = Math.max(margin + bytes / 2, capacity / 16 + largestRunBytes + bytes / 64);
+    return Math.max(margin, toFinish - runningBytes);
+  }
+
+  private long margin(long held, int divisor) {
+    return (capacity / 2 + held) / divisor;
+  }
+
   Account newAccount() {
     return new Account();
   }
@@ -93,17 +115,11 @@ final class MemoryBudget {
      * because refusing one ends a whole pipeline.
      */
     boolean tryChargeInput(long bytes) {
-      long margin = margin(4);
-      if (bytes > SMALL_BYTES) {
-        // It must also be able to pay for its frames, and then to run.
-        long toFinish = Math.max(margin + bytes / 2, capacity / 16 + largestRunBytes + bytes / 64);
-        margin = Math.max(margin, toFinish - running.get());
-      }
-      return tryCharge(bytes, margin);
+      return tryCharge(bytes, inputMargin(bytes, held.get(), running.get()));
     }
 
     private long margin(int divisor) {
-      return (capacity / 2 + held.get()) / divisor;
+      return MemoryBudget.this.margin(held.get(), divisor);
     }
 
     private boolean tryCharge(long bytes, long margin) {
@@ -139,6 +155,16 @@ final class MemoryBudget {
     String shortage(String what, long bytes) {
       return "%s needs %s bytes, but clients hold %s of the server's memoryBytes=%s, and this connection %s; back off, and read responses promptly"
           .formatted(what, bytes, used.get(), capacity, held.get());
+    }
+
+    /** Refuses an incoming message that holds {@code own} bytes, and has not got {@code more}. */
+    RequestRefusedException refuseInput(long own, long more) {
+      return fitsAlone(own, more)
+          ? new RequestRefusedException("OVERLOADED", shortage("the request", more))
+          : new RequestRefusedException(
+              "TOO_LARGE",
+              "the request comes in so many chunks or frames that it needs over %s bytes, which never fits the server's memoryBytes=%s; send it in larger pieces"
+                  .formatted(own + more, capacity));
     }
 
     Failure refusal(String what, long bytes) {

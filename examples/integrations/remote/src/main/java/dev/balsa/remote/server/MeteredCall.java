@@ -181,9 +181,11 @@ final class MeteredCall<I, O> extends SimpleForwardingServerCall<I, O> {
         refuse(reader.tooLarge(missingBytes + " bytes"));
         return false;
       }
-      if (!tryHold("the request", more)) {
+      if (!account.tryChargeInput(more)) {
+        refuse(Failures.of(account.refuseInput(arrivingBytes, more)));
         return false;
       }
+      adopt(more, false);
       arrivingBytes += more;
       int taken = (int) Math.min(missingBytes, frame.writerIndex() - at);
       at += taken;
