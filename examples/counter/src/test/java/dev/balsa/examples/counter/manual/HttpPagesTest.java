@@ -57,6 +57,27 @@ class HttpPagesTest extends HttpFixture {
   }
 
   @Test
+  void pythonDoesNotRetryAWrongCertificate() throws Exception {
+    assumeInstalled("python3", "openssl");
+    startAccountWithTls();
+    Files.writeString(directory.resolve("balsa.py"), block(LANGUAGES, "class Client"));
+    Files.writeString(
+        directory.resolve("wrong.py"),
+        """
+        import ssl, balsa
+        balsa.time.sleep = lambda seconds: exit("it waits for a retry")
+        tls = ssl.create_default_context(cafile="clients-ca.crt")
+        try:
+            balsa.Client(["localhost:%s"], tls).query("Balance", {})
+        except balsa.Failed as failure:
+            print(failure)
+        """
+            .formatted(port));
+
+    assertThat(run("python3 wrong.py")).contains("CERTIFICATE_VERIFY_FAILED");
+  }
+
+  @Test
   void pythonRetriesAnErrorOfNginxWithTheSameKey() throws Exception {
     assumeInstalled("python3", "openssl", "nginx");
     startAccountWithTls();
@@ -96,6 +117,8 @@ class HttpPagesTest extends HttpFixture {
     Files.writeString(
         directory.resolve("example.py"),
         example
+            // The default from Python 3.13 on.
+            .replace("\naccount =", "\ntls.verify_flags |= ssl.VERIFY_X509_STRICT\naccount =")
             .replace(":7501\"", ":" + first + "\"")
             .replace(":7502\"", ":" + second + "\"")
             .replace(":7503\"", ":" + third + "\""));
