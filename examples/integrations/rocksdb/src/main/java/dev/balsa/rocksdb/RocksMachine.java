@@ -343,10 +343,12 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
 
   @Override
   protected final @Nullable SessionLookup sessionLookup() {
-    // A subclass may store the rows elsewhere, where a lookup would miss them and run retries
-    // twice.
-    if (options.hasForeignFormat
-        || overrides(getClass(), "putSessionRow", byte[].class, byte[].class)) {
+    if (options.hasForeignFormat) {
+      return null;
+    }
+    // It may store the rows elsewhere, where a lookup would miss them and run retries twice.
+    if (overrides(getClass(), "putSessionRow", byte[].class, byte[].class)) {
+      LOG.info("{} overrides putSessionRow, so all idempotency keys are on the heap", getClass());
       return null;
     }
     return new SessionLookup() {
@@ -437,9 +439,9 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
   private void chooseOptions() {
     options.mayHaveUnsafeFiles =
         RocksFiles.hasCurrent(directory) && !Files.exists(directory.resolve(SAFE_OPTIONS));
+    options.addKeyFilters();
     configure(options.setCreateIfMissing(true));
     options.resetUnsafe();
-    options.addKeyFilters();
     // Stored data must open, and its group may have begun with these options.
     if (context.isStrict() && !options.ignored.isEmpty() && !RocksFiles.hasCurrent(directory)) {
       throw new IllegalArgumentException(

@@ -97,31 +97,28 @@ final class SafeOptions extends Options {
       if (ignore(index == IndexType.kHashSearch, "kHashSearch", "it can miss short keys")) {
         blocks.setIndexType(IndexType.kBinarySearch);
       }
-      super.setTableFormatConfig(blocks);
+      // Old files may have a comparator that takes different bytes for equal, as no filter does.
+      if (blocks.filterPolicy() == null && !mayHaveUnsafeFiles) {
+        try (BloomFilter filter = new BloomFilter(/* bitsPerKey= */ 10)) {
+          super.setTableFormatConfig(blocks.setFilterPolicy(filter)); // which shares the filter
+        } finally {
+          blocks.setFilterPolicy(null);
+        }
+      } else {
+        super.setTableFormatConfig(blocks);
+      }
       blocks.setChecksumType(checksum).setIndexType(index);
     }
     return this;
   }
 
-  /** Each command with a key looks up a row that does not exist, which a filter answers at once. */
+  /**
+   * Each command with a key looks up a row that does not exist, which a filter answers at once.
+   * Call this before the application's own settings, so that those prevail.
+   */
   void addKeyFilters() {
-    TableFormatConfig chosen = tableFormatConfig();
-    // Another comparator may take different bytes for equal, which a filter does not.
-    if (hasForeignFormat || !(chosen == null || chosen instanceof BlockBasedTableConfig)) {
-      return;
-    }
-    var blocks = chosen == null ? new BlockBasedTableConfig() : (BlockBasedTableConfig) chosen;
-    synchronized (blocks) {
-      if (blocks.filterPolicy() == null) {
-        try (BloomFilter filter = new BloomFilter(/* bitsPerKey= */ 10)) {
-          setTableFormatConfig(
-              blocks.setFilterPolicy(filter)); // which keeps a reference of its own
-        } finally {
-          blocks.setFilterPolicy(null);
-        }
-      }
-    }
-    if (memtablePrefixBloomSizeRatio() == 0) {
+    if (!mayHaveUnsafeFiles) {
+      setTableFormatConfig(new BlockBasedTableConfig());
       setMemtableWholeKeyFiltering(true).setMemtablePrefixBloomSizeRatio(0.02);
     }
   }
