@@ -24,8 +24,8 @@ enum ServiceSet {
       """),
   TABLE(
       """
-      ExpiryTimer FactSet Fingerprint Holdings KeyQueue KeyTimes Operation RecentRows SessionExpiry
-      SessionLimits SessionRows SessionTable StoredKeys TickBudget
+      ExpiryTimer FactSet Fingerprint Holdings KeyQueue KeyTimes Operation RecentRows RowBytes
+      SessionExpiry SessionLimits SessionRows SessionTable StoredKeys TickBudget
       """),
   CLIENT(
       """

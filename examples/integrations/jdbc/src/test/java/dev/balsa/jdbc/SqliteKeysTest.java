@@ -12,10 +12,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Idempotency keys that only SQLite has. */
+@Tag("slow")
 class SqliteKeysTest {
   private static final String INSERT = "INSERT INTO t VALUES (1)";
 

@@ -12,11 +12,8 @@ import org.jspecify.annotations.Nullable;
  * engine, and what the group has recorded of that. All bytes are opaque to the host.
  *
  * <p><b>Threads.</b> Any.
- *
- * @hidden
  */
 @NullMarked
-@SuppressWarnings("InvalidBlockTag") // javadoc knows @hidden
 public interface MachineFacts {
   /** How this member's facts compare with the recorded ones. */
   enum State {

@@ -41,6 +41,14 @@ final class SessionTableRules {
             .fullestSessionShare()
             .filter(share -> share.usedRatio() > whole.usedRatio())
             .orElse(whole);
+    if (table.sessionHeapRatio() > full.usedRatio()) {
+      // They get a 64th of a table of 4 GiB or more, and the GC needs as much again.
+      long advised = 2 * Math.max(4096, mebibytes((double) limits.maxBytes()));
+      String detail =
+          "sessions and their results, of all callers or of one, have filled their part of maxBytes=%s; for a table of %s MiB, first allow %s MiB of heap on each member"
+              .formatted(limits.maxBytes(), advised, advised / 32);
+      return findings(detail, MAX_MEBIBYTES, advised);
+    }
     String reached =
         full.percent() == 100
             ? "it has reached"
@@ -48,9 +56,14 @@ final class SessionTableRules {
     // A limit that was lowered can be exceeded several times.
     double factor = Math.max(2, Math.floor(2 * full.usedRatio()));
     if ((double) full.sessions() / full.maxSessions() >= Math.min(1, full.usedRatio())) {
+      String bound =
+          table.keepsKeysInDatabase()
+              ? "their part of maxBytes"
+              : "maxBytes, which is %s MiB of heap"
+                  .formatted(mebibytes((double) limits.maxBytes()));
       String detail =
-          "%s maxSessions=%s; more sessions stay within maxBytes, which is %s MiB of heap"
-              .formatted(reached, limits.maxSessions(), mebibytes((double) limits.maxBytes()));
+          "%s maxSessions=%s; more sessions stay within %s"
+              .formatted(reached, limits.maxSessions(), bound);
       return findings(detail, MAX_SESSIONS, (int) (factor * limits.maxSessions()));
     }
     long advised = mebibytes(factor * limits.maxBytes());

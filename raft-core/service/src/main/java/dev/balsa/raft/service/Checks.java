@@ -294,7 +294,7 @@ final class Checks implements CheckControl, BindingState {
   }
 
   private static long hash(byte[] bytes) {
-    return SessionRows.longAt(Sha256.newDigest().digest(bytes), 0);
+    return RowBytes.longAt(Sha256.newDigest().digest(bytes), 0);
   }
 
   /** Called before the database is closed or replaced. */

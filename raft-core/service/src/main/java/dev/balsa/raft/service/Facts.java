@@ -124,8 +124,8 @@ final class Facts implements MachineFacts {
         row == null
             ? Recorded.NONE
             : new Recorded(
-                SessionRows.longAt(row, 0),
-                SessionRows.longAt(row, Long.BYTES),
+                RowBytes.longAt(row, 0),
+                RowBytes.longAt(row, Long.BYTES),
                 FactSet.decode(Arrays.copyOfRange(row, 2 * Long.BYTES, row.length)));
     isBinding = recorded.isOfLog(index);
     requireFit(Control.versionIn(rows));

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What each caller has in the session table. It is derived from the rows.
  *
- * <p><b>Threads.</b> The one that applies commands; {@link #fullest} is for any.
+ * <p><b>Threads.</b> The one that applies commands; the methods that compare owners are for any.
  */
 @NullMarked
 @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes
@@ -42,14 +42,11 @@ final class Holdings {
       return bytes - keyBytes;
     }
 
-    private Share shareOf(SessionLimits limits, boolean hasLargeBound) {
+    private Share shareOf(SessionLimits limits) {
       Session.Owner caller = new Session.Owner(owner, percent, false);
-      int maxSessions = (int) caller.shareOf(limits.maxSessions);
       long maxBytes = caller.shareOf(limits.maxBytes);
-      long maxOnHeap = caller.shareOf(limits.maxSessionBytes());
-      return hasLargeBound && (double) sessionBytes() / maxOnHeap > (double) bytes / maxBytes
-          ? new Share(owner, percent, sessionBytes(), maxOnHeap, sessions, maxSessions)
-          : new Share(owner, percent, bytes, maxBytes, sessions, maxSessions);
+      int maxSessions = (int) caller.shareOf(limits.maxSessions);
+      return new Share(owner, caller.sharePercent(), bytes, maxBytes, sessions, maxSessions);
     }
   }
 
@@ -103,10 +100,19 @@ final class Holdings {
     }
   }
 
-  Optional<Share> fullest(SessionLimits limits, boolean hasLargeBound) {
+  /** The highest part of its share of this bound that an owner's sessions and results take. */
+  double highestSessionRatio(long maxSessionBytes) {
     return byOwner.values().stream()
         .filter(holding -> holding.percent > 0)
-        .map(holding -> holding.shareOf(limits, hasLargeBound))
+        .mapToDouble(holding -> 100.0 * holding.sessionBytes() / holding.percent / maxSessionBytes)
+        .max()
+        .orElse(0);
+  }
+
+  Optional<Share> fullest(SessionLimits limits) {
+    return byOwner.values().stream()
+        .filter(holding -> holding.percent > 0)
+        .map(holding -> holding.shareOf(limits))
         .max(Comparator.comparingDouble(Share::usedRatio));
   }
 }

@@ -141,7 +141,7 @@ final class KeyQueue {
 
   /** Appends a row, whose time must be the highest. */
   void add(byte[] key, byte[] value) {
-    long millis = SessionRows.longAt(value, 0);
+    long millis = RowBytes.longAt(value, 0);
     if (open == null || open.millis != millis || open.encodedBytes >= CHUNK_BYTES) {
       open = new Chunk(millis);
       end++;
@@ -149,11 +149,11 @@ final class KeyQueue {
     open.add(key);
     Totals row = new Totals();
     row.rows = 1;
-    row.bytes = SessionRows.sizeOf(key, value);
-    row.checksum = SessionRows.checksumOf(key, value);
+    row.bytes = RowBytes.sizeOf(key, value);
+    row.checksum = RowBytes.checksumOf(key, value);
     open.totals.add(row, 1);
     totals.add(row, 1);
-    open.highestIndex = Math.max(open.highestIndex, SessionRows.indexOf(value));
+    open.highestIndex = Math.max(open.highestIndex, RowBytes.indexOf(value));
     highestIndex = Math.max(highestIndex, open.highestIndex);
     uncommitted.put(end - 1, open);
   }

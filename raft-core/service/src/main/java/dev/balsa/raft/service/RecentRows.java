@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import static dev.balsa.raft.service.SessionRows.longAt;
+import static dev.balsa.raft.service.RowBytes.longAt;
 
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -110,7 +110,7 @@ final class RecentRows {
             sequenceOf(key),
             row,
             fingerprint,
-            SessionRows.sizeOf(key, row),
+            RowBytes.sizeOf(key, row),
             held,
             fingerprint.isLarge());
     fingerprint.retain();

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import static dev.balsa.raft.service.RowBytes.indexOf;
+import static dev.balsa.raft.service.RowBytes.longAt;
 import static dev.balsa.raft.service.SessionRows.EXPIRED_KEY;
 import static dev.balsa.raft.service.SessionRows.KEY;
 import static dev.balsa.raft.service.SessionRows.KEY_BYTES;
 import static dev.balsa.raft.service.SessionRows.SESSION;
-import static dev.balsa.raft.service.SessionRows.indexOf;
-import static dev.balsa.raft.service.SessionRows.longAt;
 
 import dev.balsa.raft.model.GatedFeature;
 import java.nio.ByteBuffer;

@@ -122,9 +122,14 @@ public final class SessionLimits {
 
   /** The limits as applied on this member; empty if its state machine is not typed. */
   public static Optional<SessionLimits> of(RaftNode<?> member) {
-    return member.machineControl().orElse(null) instanceof Control control
-        ? Optional.of(control.publishedLimits)
+    return member.machineControl().orElse(null) instanceof Source source
+        ? Optional.of(source.appliedLimits())
         : Optional.empty();
+  }
+
+  /** The control of a typed machine. */
+  interface Source {
+    SessionLimits appliedLimits();
   }
 
   private static void requirePositive(String name, long value) {

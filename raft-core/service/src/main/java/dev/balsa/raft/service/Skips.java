@@ -90,8 +90,8 @@ final class Skips<R> implements EntrySkipper {
   /** When {@code onTime} is due for the machine's next deadline. */
   long postpone(long deadline) {
     byte[] row = deadline == MachineControl.NO_DEADLINE ? null : table.rows.get(TIMER_ROW);
-    return row != null && SessionRows.longAt(row, 0) == deadline
-        ? Math.max(deadline, SessionRows.longAt(row, Long.BYTES))
+    return row != null && RowBytes.longAt(row, 0) == deadline
+        ? Math.max(deadline, RowBytes.longAt(row, Long.BYTES))
         : deadline;
   }
 

@@ -114,6 +114,7 @@ final class StoredKeys {
   }
 
   /** Adds the rows that the next commit must store, and null for those that it must delete. */
+  @SuppressWarnings("ByteBufferBackingArray") // each buffer wraps a whole key
   void takeChanges(Map<byte[], byte @Nullable []> changes) {
     if (!hasChanged) {
       return;
@@ -167,7 +168,7 @@ final class StoredKeys {
   }
 
   private static UncheckedIOException corrupt(String why) {
-    String message = String.valueOf(SessionRows.corrupt(why).getMessage());
+    String message = String.valueOf(RowBytes.corrupt(why).getMessage());
     return new UncheckedIOException(message, new CorruptDataException(message, null));
   }
 }

@@ -17,6 +17,7 @@ import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.raft.service.Call.Route;
 import dev.balsa.raft.service.RejectedException.Reason;
+import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.MachineControl.CheckedEntry;
 import java.io.IOException;
 import java.time.Duration;
@@ -340,6 +341,14 @@ public final class TypedClient<C, R> {
         applied -> null);
   }
 
+  /** See {@link Operation.RestampingLimits}. Keys leave the heap only at a level that reads it. */
+  private static boolean needsExactBound(SessionLimits limits, RaftNode<?> node) {
+    return limits.maxBytes >= SessionLimits.DATABASE_MAX_BYTES
+        ? node.machineControl().filter(MachineControl::keepsKeysInDatabase).isPresent()
+        : limits.hasChosenDefaultBytes()
+            && GatedFeature.KEYS_IN_DATABASE.isOn(node.status().membership().featureLevel());
+  }
+
   /**
    * Replaces the group's limits, on all members at the same log index. Not retried, but safe to
    * repeat. Entries that exceed the new limits stay until they expire. A new time to live also
@@ -349,9 +358,7 @@ public final class TypedClient<C, R> {
     return this.<@Nullable Void>start(
         first -> {
           Objects.requireNonNull(limits, "the limits are null");
-          boolean isExact =
-              limits.hasChosenDefaultBytes()
-                  && GatedFeature.KEYS_IN_DATABASE.isOn(first.status().membership().featureLevel());
+          boolean isExact = needsExactBound(limits, first);
           byte[] entry = Operation.CODEC.encode(new Operation.RestampingLimits(limits, isExact));
           return node -> node.proposeChecked(CheckedEntry.of(entry));
         },

@@ -252,7 +252,8 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
    * Override this if the database is on disk and can find a session row by its key. From feature
    * level 9, the idempotency keys then take no heap, and a new group gets a larger bound for them;
    * see {@link SessionLimits#withMaxBytes}. Called whenever the database has been opened or
-   * replaced. All members must answer alike.
+   * replaced. All members must answer alike. Keep it once a group has many keys, or a start reads
+   * them all.
    *
    * @return null, the default, to keep all keys on the heap
    */
@@ -620,7 +621,7 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
 
   private void requireStored() throws Exception {
     if (!Arrays.equals(storedRows().storedHeader(), table.rows.storedHeader())) {
-      throw SessionRows.corrupt("the rows that were just committed cannot be read back");
+      throw RowBytes.corrupt("the rows that were just committed cannot be read back");
     }
   }
 
@@ -701,7 +702,7 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
 
     void requireNoRowsAt(long index) throws IOException {
       if (provesRowsAt(index)) {
-        throw SessionRows.corrupt(
+        throw RowBytes.corrupt(
             "it has no rows at index %s, but %s shows that it had some at index %s, so retried commands would run twice"
                 .formatted(index, file, since));
       }

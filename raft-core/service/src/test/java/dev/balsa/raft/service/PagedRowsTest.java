@@ -86,7 +86,7 @@ class PagedRowsTest {
   }
 
   private long timeOf(byte[] key) {
-    return SessionRows.longAt(model.get(key), 0);
+    return RowBytes.longAt(model.get(key), 0);
   }
 
   private void compareQueries() {

@@ -246,6 +246,10 @@ class StoredKeysTest {
   void aGroupAtLevel8OrInAMoveFromTheHeapKeepsTheDefault(boolean isMove) throws IOException {
     Group group = isMove ? groupOf(Total.Importing::new, 9) : groupOf(Total.Durable::new, 8);
     assertThat(SessionLimits.of(group.nodes.get(1L)).orElseThrow().maxBytes()).isEqualTo(64 << 20);
+
+    group.await(group.clientOf(1).changeLimits(SessionLimits.DEFAULT.withMaxBytes(8L << 30)));
+    SessionRows rows = ((TypedMachine<?, ?>) (Object) group.machines.get(1L)).table.rows;
+    assertThat(rows.maxSessionBytes()).isEqualTo(isMove ? 128 << 20 : Long.MAX_VALUE);
   }
 
   @Test
