@@ -210,11 +210,11 @@ final class SessionExpiry {
 
   private void publishClock() {
     long now = rows.nowMillis;
-    long budget = rows.budget.rowsPerTick();
-    long beyond = rows.oldestKeyTimes(budget).firstTimeBeyond(budget);
-    boolean isLimited = beyond != KeyTimes.NEVER;
     isBehind =
         rows.allowsStoredKeys() && Math.min(rows.oldest(KEY), rows.oldest(EXPIRED_KEY)) <= cutoff();
+    long budget = rows.budget.rowsPerTick(isBehind);
+    long beyond = rows.oldestKeyTimes(budget).firstTimeBeyond(budget);
+    boolean isLimited = beyond != KeyTimes.NEVER;
     // While ticks work off a backlog, each states which keys it expires, and the clock runs on.
     long stop = isLimited && !isBehind ? beyond - 1 + (now - cutoff()) : Long.MAX_VALUE;
     stop = Math.max(now + 1, awaited.isEmpty() ? stop : Math.min(stop, awaited.first()));

@@ -47,8 +47,13 @@ final class TickBudget {
     return newKeys >= Math.max(KEYS, Math.min(MAX_KEYS, callers * KEYS_PER_CALLER));
   }
 
-  /** How many rows of keys the next tick should expire at most. */
-  long rowsPerTick() {
-    return Math.max(KEYS, rowsPerTick);
+  /**
+   * How many rows of keys the next tick should expire at most.
+   *
+   * @param isBehind whether ticks follow each other without a pause. More keys then arrive during a
+   *     longer tick, and with the full budget each would take longer than the one before
+   */
+  long rowsPerTick(boolean isBehind) {
+    return Math.max(KEYS, isBehind ? rowsPerTick * 3 / 4 : rowsPerTick);
   }
 }

@@ -102,11 +102,12 @@ class ShortTicksTest {
     for (int row = 0; row < 10_000; row++) {
       times.add(row / 100, 1, 0);
     }
-    assertThat(times.firstTimeBeyond(budget.rowsPerTick())).isEqualTo(2);
+    assertThat(times.firstTimeBeyond(budget.rowsPerTick(false))).isEqualTo(2);
     for (int key = 0; key < 1000; key++) {
       budget.onNewKey();
     }
     budget.onTick();
-    assertThat(times.firstTimeBeyond(budget.rowsPerTick())).isEqualTo(40);
+    assertThat(times.firstTimeBeyond(budget.rowsPerTick(false))).isEqualTo(40);
+    assertThat(times.firstTimeBeyond(budget.rowsPerTick(true))).isEqualTo(30);
   }
 }
