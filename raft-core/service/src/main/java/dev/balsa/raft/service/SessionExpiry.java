@@ -30,6 +30,12 @@ final class SessionExpiry {
   /** Has the time at which the time to live was last lowered, and the longest tick before that. */
   private static final byte[] LOWERED = {SessionRows.LOWERED_TIME_TO_LIVE};
 
+  /**
+   * The pause between ticks while more keys are due than one takes. Without it, ten million keys
+   * that were due at once outran RocksDB's compaction, which then stalled commands for seconds.
+   */
+  private static final long BACKLOG_TICK_MILLIS = 50;
+
   private final ExpiryTimer timer = new ExpiryTimer();
 
   /** Not replicated: the times that rejected callers wait for. The clock stops at each. */
@@ -42,9 +48,6 @@ final class SessionExpiry {
    * rows may look older than they are, by less than this; otherwise 0.
    */
   private long ageErrorMillis;
-
-  /** Whether the last tick has left keys that are due. */
-  private boolean isBehind;
 
   SessionExpiry(SessionRows rows) {
     this.rows = rows;
@@ -198,31 +201,30 @@ final class SessionExpiry {
     ExpiryTimer.Reading last = timer.reading;
     if (rows.isEmpty()) {
       timer.reading = null;
-    } else if (last == null || last.wantsTick() != wantsTick()) {
+    } else if (last == null || last.wantsTick() != rows.budget.wantsTick()) {
       publishClock();
     }
     return timer.reading;
   }
 
-  private boolean wantsTick() {
-    return isBehind || rows.budget.wantsTick();
-  }
-
   private void publishClock() {
     long now = rows.nowMillis;
-    isBehind =
+    boolean isBehind =
         rows.allowsStoredKeys() && Math.min(rows.oldest(KEY), rows.oldest(EXPIRED_KEY)) <= cutoff();
     long budget = rows.budget.rowsPerTick(isBehind);
     long beyond = rows.oldestKeyTimes(budget).firstTimeBeyond(budget);
     boolean isLimited = beyond != KeyTimes.NEVER;
-    // While ticks work off a backlog, each states which keys it expires, and the clock runs on.
-    long stop = isLimited && !isBehind ? beyond - 1 + (now - cutoff()) : Long.MAX_VALUE;
+    long stop = isLimited ? beyond - 1 + (now - cutoff()) : Long.MAX_VALUE;
+    if (isBehind) {
+      stop = now + BACKLOG_TICK_MILLIS; // each tick states which keys it expires
+    }
     stop = Math.max(now + 1, awaited.isEmpty() ? stop : Math.min(stop, awaited.first()));
     long lastKey = isLimited && rows.allowsStoredKeys() ? beyond - 1 : Long.MAX_VALUE;
     timer.reading =
         rows.isEmpty()
             ? null
-            : new ExpiryTimer.Reading(timer, now, rows.limits, stop, lastKey, wantsTick());
+            : new ExpiryTimer.Reading(
+                timer, now, rows.limits, stop, lastKey, rows.budget.wantsTick());
   }
 
   private byte[] stamped(long value) {

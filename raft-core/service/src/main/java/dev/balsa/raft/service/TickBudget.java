@@ -50,7 +50,7 @@ final class TickBudget {
   /**
    * How many rows of keys the next tick should expire at most.
    *
-   * @param isBehind whether ticks follow each other without a pause. More keys then arrive during a
+   * @param isBehind whether more keys are due than a tick takes. More keys then arrive during a
    *     longer tick, and with the full budget each would take longer than the one before
    */
   long rowsPerTick(boolean isBehind) {

@@ -164,7 +164,8 @@ class StoredKeysTest {
       clock = log.apply(new Operation.Tick(clock.nowMillis(), 1, clock.lastKeyMillis())).clock;
       assertThat(bytes - rowsOf(log).keyBytes()).isBetween(1L, 130L * TickBudget.KEYS);
       assertThat(++ticks).isLessThan(100);
-    } while (clock != null && clock.wantsTick());
+      assertThat(clock == null ? 50 : clock.stopMillis() - clock.nowMillis()).isEqualTo(50);
+    } while (clock != null);
     assertThat(rowsOf(log).isEmpty()).isTrue();
   }
 
