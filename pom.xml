@@ -71,7 +71,7 @@
   </modules>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- With milliseconds, so that a source that was saved just before a build counts as older. -->
     <maven.build.timestamp.format>yyyy-MM-dd HH:mm:ss.SSS Z</maven.build.timestamp.format>
@@ -93,10 +93,9 @@
 
     <!-- What the code needs -->
     <slf4j.version>2.0.20</slf4j.version>
-    <netty.version>4.2.21.Final</netty.version>
-    <protobuf.version>4.36.2</protobuf.version>
-    <grpc.version>1.85.1</grpc.version>
-    <protoc-gen-grpc-java.version>1.83.1</protoc-gen-grpc-java.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <protobuf.version>4.37.1</protobuf.version>
+    <grpc.version>1.86.0</grpc.version>
     <perfmark.version>0.27.0</perfmark.version>
     <picocli.version>4.7.7</picocli.version>
     <snakeyaml.version>2.7</snakeyaml.version>
@@ -104,56 +103,57 @@
     <prometheus.version>1.10.0</prometheus.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <pcollections.version>5.0.0</pcollections.version>
-    <!-- 2.15 reports an unpaired surrogate as malformed JSON, which hides the errors that name the cause. -->
-    <gson.version>2.14.0</gson.version>
-    <jackson.version>2.23.0</jackson.version>
-    <spring-security.version>7.2.0</spring-security.version>
+    <gson.version>2.15.0</gson.version>
+    <jackson.version>2.23.1</jackson.version>
+    <spring-security.version>7.2.1</spring-security.version>
     <jose4j.version>0.9.7</jose4j.version>
     <jna.version>5.19.1</jna.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <!-- The earlier releases must open the files that this version writes; check with ".ci/compatibility rollback". -->
-    <rocksdb.version>8.8.1</rocksdb.version>
-    <sqlite.version>3.53.4.0</sqlite.version>
-    <micrometer.version>1.18.0</micrometer.version>
-    <opentelemetry.version>1.66.0</opentelemetry.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
+    <sqlite.version>3.55.0.0</sqlite.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <opentelemetry.version>1.69.1</opentelemetry.version>
     <jmh.version>1.37</jmh.version>
     <jspecify.version>1.0.1</jspecify.version>
 
     <!-- What the tests need -->
+    <!-- jqwik stays at this version, which is an engine of JUnit 5. -->
     <junit.version>5.14.4</junit.version>
     <jqwik.version>1.9.3</jqwik.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
-    <archunit.version>1.5.0</archunit.version>
-    <asm.version>9.10.1</asm.version>
-    <jazzer.version>0.24.0</jazzer.version>
-    <japicmp.version>0.27.0</japicmp.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <archunit.version>1.5.1</archunit.version>
+    <asm.version>9.11.1</asm.version>
+    <jazzer.version>0.30.0</jazzer.version>
+    <japicmp.version>1.1.0</japicmp.version>
     <jetcd.version>0.8.7</jetcd.version>
 
     <!-- What the build needs -->
     <maven-compiler-plugin.version>3.16.0</maven-compiler-plugin.version>
-    <maven-surefire-plugin.version>3.6.1</maven-surefire-plugin.version>
+    <maven-surefire-plugin.version>3.7.0</maven-surefire-plugin.version>
     <maven-jar-plugin.version>3.5.1</maven-jar-plugin.version>
-    <maven-source-plugin.version>3.4.0</maven-source-plugin.version>
+    <maven-source-plugin.version>3.5.0</maven-source-plugin.version>
     <maven-javadoc-plugin.version>3.12.0</maven-javadoc-plugin.version>
-    <maven-dependency-plugin.version>3.8.1</maven-dependency-plugin.version>
+    <maven-dependency-plugin.version>3.11.0</maven-dependency-plugin.version>
+    <!-- With exportAntProperties, 3.2.0 warns of every property of every module. -->
     <maven-antrun-plugin.version>3.1.0</maven-antrun-plugin.version>
-    <maven-assembly-plugin.version>3.7.1</maven-assembly-plugin.version>
-    <maven-enforcer-plugin.version>3.6.2</maven-enforcer-plugin.version>
+    <maven-assembly-plugin.version>3.8.0</maven-assembly-plugin.version>
+    <maven-enforcer-plugin.version>3.8.0</maven-enforcer-plugin.version>
     <maven-gpg-plugin.version>3.2.8</maven-gpg-plugin.version>
-    <maven-deploy-plugin.version>3.1.4</maven-deploy-plugin.version>
-    <flatten-maven-plugin.version>1.7.3</flatten-maven-plugin.version>
-    <protobuf-maven-plugin.version>3.10.3</protobuf-maven-plugin.version>
-    <cyclonedx-maven-plugin.version>2.9.1</cyclonedx-maven-plugin.version>
-    <spotless-maven-plugin.version>3.11.0</spotless-maven-plugin.version>
-    <google-java-format.version>1.28.0</google-java-format.version>
-    <error-prone.version>2.42.0</error-prone.version>
-    <nullaway.version>0.14.3</nullaway.version>
-    <jacoco.version>0.8.15</jacoco.version>
-    <pitest.version>1.30.0</pitest.version>
+    <maven-deploy-plugin.version>3.2.0</maven-deploy-plugin.version>
+    <flatten-maven-plugin.version>1.10.2</flatten-maven-plugin.version>
+    <protobuf-maven-plugin.version>5.1.14</protobuf-maven-plugin.version>
+    <cyclonedx-maven-plugin.version>2.9.3</cyclonedx-maven-plugin.version>
+    <spotless-maven-plugin.version>3.12.0</spotless-maven-plugin.version>
+    <!-- Spotless cannot load 1.37, and 2.0 would indent the lambdas in .mvn/unchecked-sources.txt anew. -->
+    <google-java-format.version>1.36.1</google-java-format.version>
+    <error-prone.version>2.54.0</error-prone.version>
+    <nullaway.version>0.14.4</nullaway.version>
+    <jacoco.version>0.8.16</jacoco.version>
+    <pitest.version>1.31.0</pitest.version>
     <pitest-junit5.version>1.2.3</pitest-junit5.version>
 
-    <!-- Newer JDKs ask that native access be granted by name; 17 knows the flag too. -->
     <!-- The JVM's statistics file is mapped into memory; on a busy disk, writing to it pauses all threads for seconds. -->
     <!-- An exception keeps its message and stack trace, also once the code that throws it is compiled. -->
     <test.jvm.args>--enable-native-access=ALL-UNNAMED -XX:+PerfDisableSharedMem -XX:-OmitStackTraceInFastThrow</test.jvm.args>
@@ -184,11 +184,13 @@
     <static.checks>false</static.checks>
     <!-- A newer JDK's new warnings must not keep a user from building Balsa. -->
     <lint.args>-Xlint:none</lint.args>
+    <lint.exceptions/>
+    <!-- For modules with Protobuf's generated code, which violates these. Error Prone checks their own switches. -->
+    <protobuf.lint.exceptions>,-fallthrough,-serial</protobuf.lint.exceptions>
     <!-- Error Prone's default checks. With -Werror its warnings fail the build too. -->
     <error-prone.args>-Xplugin:ErrorProne -XepExcludedPaths:.*/(target/generated-[^/]*/.*|${unchecked.sources}) -XepOpt:NullAway:OnlyNullMarked=true ${error-prone.options}</error-prone.args>
     <!-- Further options; -XepDisableAllChecks leaves only the nullness checks. -->
     <error-prone.options/>
-    <nullaway.jspecify>false</nullaway.jspecify>
   </properties>
 
   <dependencyManagement>
@@ -485,7 +487,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -677,6 +679,30 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>${maven-enforcer-plugin.version}</version>
+        <executions>
+          <execution>
+            <id>require-tools</id>
+            <inherited>false</inherited>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <rules>
+                <requireJavaVersion>
+                  <version>${maven.compiler.release}</version>
+                </requireJavaVersion>
+                <requireMavenVersion>
+                  <version>3.10</version>
+                </requireMavenVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-clean-plugin</artifactId>
         <executions>
           <execution>
@@ -845,7 +871,7 @@
           Without "exports": it demands "requires transitive" for the JSpecify annotations on public classes, and then every
           modular application would need JSpecify to compile. ExportedApiTest checks what that lint is for.
         -->
-        <lint.args>-Xlint:all,-processing,-exports</lint.args>
+        <lint.args>-Xlint:all,-processing,-exports${lint.exceptions}</lint.args>
       </properties>
       <build>
         <plugins>
@@ -922,7 +948,7 @@
                 <configuration>
                   <compilerArgs combine.children="append">
                     <!-- NullAway checks only @NullMarked classes, so a class without the annotation is an error. -->
-                    <arg>${error-prone.args} -Xep:NullAway:ERROR -XepOpt:NullAway:JSpecifyMode=${nullaway.jspecify} -Xep:RequireExplicitNullMarking:ERROR</arg>
+                    <arg>${error-prone.args} -Xep:NullAway:ERROR -XepOpt:NullAway:JSpecifyMode=true -Xep:RequireExplicitNullMarking:ERROR</arg>
                   </compilerArgs>
                 </configuration>
               </execution>
@@ -1036,16 +1062,6 @@
         <huge.pages>-XX:+UseTransparentHugePages -Xlog:pagesize=off</huge.pages>
       </properties>
     </profile>
-    <!-- NullAway's JSpecify mode also checks type arguments and array elements. It needs the javac of JDK 22 or newer. -->
-    <profile>
-      <id>jspecify-mode</id>
-      <activation>
-        <jdk>[22,)</jdk>
-      </activation>
-      <properties>
-        <nullaway.jspecify>true</nullaway.jspecify>
-      </properties>
-    </profile>
     <!-- Other Raft libraries, for comparison in the benchmark "library". Nothing else downloads or compiles them. -->
     <profile>
       <id>peers</id>
@@ -1079,7 +1095,6 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-enforcer-plugin</artifactId>
-            <version>${maven-enforcer-plugin.version}</version>
             <executions>
               <execution>
                 <id>require-release-properties</id>

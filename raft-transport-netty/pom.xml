@@ -17,6 +17,7 @@
   <properties>
     <release.skip>false</release.skip>
     <test.forks>2</test.forks>
+    <lint.exceptions>${protobuf.lint.exceptions}</lint.exceptions>
   </properties>
 
   <dependencies>
@@ -70,7 +71,7 @@
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
         <configuration>
-          <protocVersion>${protobuf.version}</protocVersion>
+          <protoc>${protobuf.version}</protoc>
         </configuration>
         <executions>
           <execution>
@@ -95,7 +96,7 @@
         -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.6.2</version>
         <executions>
           <execution>
             <goals>

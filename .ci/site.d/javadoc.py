@@ -63,10 +63,6 @@ def main(out):
     if subprocess.call(command + sorted(map(str, sources))) != 0:
         sys.exit("javadoc has failed")
 
-    # JDK 17 links to this heading, but gives it no anchor.
-    constants = out / "constant-values.html"
-    constants.write_text(constants.read_text().replace('<h2 title="dev.balsa">', '<h2 title="dev.balsa" id="dev.balsa">'))
-
 
 if __name__ == "__main__":
     main(Path(sys.argv[1]))

@@ -21,13 +21,11 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          # The last one becomes the default.
-          java-version: |
-            25
-            17
+          java-version: 25
           cache: maven
-      - name: Link the newest LTS to where .ci/run looks for it
-        run: sudo mkdir -p /usr/lib/jvm && sudo ln -s "$JAVA_HOME_25_X64" /usr/lib/jvm/newest-lts
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       # SyncCountTest attaches strace to running members, which Ubuntu allows only to their ancestors by default.
       - name: Allow strace to attach
         run: sudo sysctl kernel.yama.ptrace_scope=0
@@ -54,7 +52,7 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
           cache: maven
       # With the slow tests, which are the ones that use sockets and processes.
       - run: mvn -B package -pl raft-core,raft-storage-wal,raft-transport-netty -am --fail-at-end -Dtest.left.out=extended

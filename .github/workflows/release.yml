@@ -22,7 +22,7 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
       - name: Compare the tag with the version
         run: |
           version=$(sed -n 's|^  <version>\(.*\)</version>|\1|p' pom.xml)

@@ -21,8 +21,11 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
           cache: maven
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       # .ci/site fetches mdBook with it.
       - uses: mamba-org/setup-micromamba@v2
       - run: .ci/site

@@ -15,6 +15,7 @@
   <description>A sharded job queue on Spring Boot and SQLite</description>
 
   <properties>
+    <!-- The oldest Boot that the starter supports. docs/3-build/jobs.md builds this code on the newest. -->
     <spring-boot.version>3.5.16</spring-boot.version>
     <!-- An application gets these from Boot's BOM. Change them with that version of Boot. -->
     <jackson.version>2.21.4</jackson.version>

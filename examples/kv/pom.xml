@@ -20,6 +20,7 @@
     <test.compiler>${search.compiler}</test.compiler>
     <!-- End-to-end tests wait for elections and timeouts for a third of their time. -->
     <e2e.forks>3</e2e.forks>
+    <lint.exceptions>${protobuf.lint.exceptions}</lint.exceptions>
   </properties>
 
   <dependencies>
@@ -136,19 +137,19 @@
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
         <configuration>
-          <protocVersion>${protobuf.version}</protocVersion>
+          <protoc>${protobuf.version}</protoc>
           <!-- The server's own schemas import etcd's, which kv-client compiles. -->
           <importPaths>
             <importPath>${project.basedir}/../kv-client/src/main/protobuf</importPath>
           </importPaths>
-          <binaryMavenPlugins>
-            <binaryMavenPlugin>
+          <plugins>
+            <plugin kind="binary-maven">
               <groupId>io.grpc</groupId>
               <artifactId>protoc-gen-grpc-java</artifactId>
-              <version>${protoc-gen-grpc-java.version}</version>
+              <version>${grpc.version}</version>
               <options>@generated=omit</options>
-            </binaryMavenPlugin>
-          </binaryMavenPlugins>
+            </plugin>
+          </plugins>
         </configuration>
         <executions>
           <execution>

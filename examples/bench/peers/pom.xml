@@ -19,7 +19,7 @@
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <jraft.version>1.4.1</jraft.version>
     <ratis.version>3.3.0</ratis.version>
-    <aeron.version>1.49.3</aeron.version>
+    <aeron.version>1.51.0</aeron.version>
   </properties>
 
   <dependencies>

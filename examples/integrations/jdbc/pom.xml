@@ -16,15 +16,15 @@
 
   <properties>
     <release.skip>false</release.skip>
-    <h2.version>2.3.232</h2.version>
-    <!-- For tests only. jOOQ 3.20 needs Java 21. -->
-    <jooq.version>3.19.40</jooq.version>
-    <spring.version>6.2.19</spring.version>
-    <spring-boot.version>3.5.16</spring-boot.version>
-    <spring-data.version>3.5.13</spring-data.version>
-    <hibernate.version>6.6.53.Final</hibernate.version>
-    <jdbi.version>3.55.0</jdbi.version>
-    <mybatis.version>3.5.19</mybatis.version>
+    <h2.version>2.6.260</h2.version>
+    <!-- For tests only. -->
+    <jooq.version>3.21.10</jooq.version>
+    <spring.version>7.1.1</spring.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
+    <spring-data.version>4.2.1</spring-data.version>
+    <hibernate.version>7.4.18.Final</hibernate.version>
+    <jdbi.version>3.56.0</jdbi.version>
+    <mybatis.version>3.6.0</mybatis.version>
     <test.compiler>${quick.compiler}</test.compiler>
   </properties>
 

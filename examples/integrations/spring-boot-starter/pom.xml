@@ -17,11 +17,12 @@
   <!-- Boot's BOM is not imported: Maven would download it, and all that it imports, to build any module of the project. -->
   <properties>
     <release.skip>false</release.skip>
+    <!-- The oldest Boot that the starter supports, so that it links only what that has. -->
     <spring-boot.version>3.5.16</spring-boot.version>
     <!-- An application gets these from Boot's BOM. Change them with that version of Boot. -->
     <jackson.version>2.21.4</jackson.version>
     <micrometer.version>1.15.12</micrometer.version>
-    <spring-boot-4.version>4.2.0</spring-boot-4.version>
+    <spring-boot-4.version>4.2.1</spring-boot-4.version>
     <skip.boot-4>true</skip.boot-4>
     <maven.compiler.parameters>true</maven.compiler.parameters>
     <test.compiler>${quick.compiler}</test.compiler>

@@ -4,8 +4,8 @@
 #   mvn package -Dbalsa.fast -pl examples/jobs -am
 #   docker build -f examples/jobs/deploy/Dockerfile -t jobs:1 examples/jobs
 # No container engine has built it; StatefulSetTest replays the COPY steps and runs the entry point.
-# The base needs sh and a JRE, 17 or newer, on its PATH.
-ARG BASE=eclipse-temurin:21-jre
+# The base needs sh and a JRE, 25 or newer, on its PATH.
+ARG BASE=eclipse-temurin:25-jre
 FROM ${BASE}
 
 COPY target/lib/ /opt/jobs/lib/

@@ -70,7 +70,7 @@ balsa_identify() {
 }
 
 # balsa_inspect_java: sets BALSA_JAVA_FILE to the file that BALSA_JAVA leads to, and BALSA_JAVA_VERSION to its version, such
-# as 17.0.15 or 1.8.0_392; empty if it reports none. Reading the runtime's release file saves starting a JVM.
+# as 25.0.3 or 1.8.0_392; empty if it reports none. Reading the runtime's release file saves starting a JVM.
 balsa_inspect_java() {
   local java link line version=''
   java=$(command -v "$BALSA_JAVA")
@@ -92,11 +92,11 @@ balsa_inspect_java() {
 balsa_require_java() {
   local kind=JDK remedy
   [ -z "$BALSA_PACKAGED" ] || kind=JRE
-  remedy="install a $kind, 17 or newer, or point JAVA_HOME at one"
+  remedy="install a $kind, 25 or newer, or point JAVA_HOME at one"
   command -v "$BALSA_JAVA" >/dev/null || balsa_die 1 "no java found${JAVA_HOME:+ in JAVA_HOME=$JAVA_HOME}; $remedy"
   balsa_inspect_java
   BALSA_JAVA_MAJOR=${BALSA_JAVA_VERSION%%[!0-9]*}
-  [ "${BALSA_JAVA_MAJOR:=17}" -ge 17 ] ||
+  [ "${BALSA_JAVA_MAJOR:=25}" -ge 25 ] ||
     balsa_die 1 "$(command -v "$BALSA_JAVA") is Java $BALSA_JAVA_VERSION, which is too old; $remedy"
   case $BALSA_ROOT in
     *:*) balsa_die 1 "a Java class path cannot contain ':'; move $BALSA_ROOT to a path without a colon" ;;
@@ -107,8 +107,7 @@ balsa_require_java() {
   BALSA_START+=(-Djava.locale.providers=SPI)
   # Looking for Groovy would open every jar.
   BALSA_START+=(-Dpicocli.disable.closures=true)
-  # Older JVMs do not warn without this option, and with it they cannot use the archived module graph.
-  [ "$BALSA_JAVA_MAJOR" -lt 22 ] || BALSA_START+=(--enable-native-access=ALL-UNNAMED)
+  BALSA_START+=(--enable-native-access=ALL-UNNAMED)
 }
 
 # balsa_set_options WORDS: sets BALSA_OPTIONS to the user's options for the JVM's command line, and BALSA_CHOSEN to the text of
@@ -331,7 +330,7 @@ balsa_is_in_use() {
 # balsa_package MODULE: runs Maven without tests and static checks, with all output on stderr. The jars are then in
 # target/main and target/lib.
 balsa_package() {
-  command -v mvn >/dev/null || balsa_die 1 "$1 is not built, and there is no mvn to build it; install Maven 3.8 or newer"
+  command -v mvn >/dev/null || balsa_die 1 "$1 is not built, and there is no mvn to build it; install Maven 3.10 or newer"
   echo "${0##*/}: building $1 (the first time takes a while)" >&2
   (cd -- "$BALSA_ROOT" && mvn -q -B -Dstyle.color=never -pl "$1" -am package -Dbalsa.fast 8<&-) >&2 ||
     balsa_die 1 "the build failed; Maven's output above says where"
@@ -373,7 +372,6 @@ balsa_dump_archive() (
   new=$2.new
   trap 'rm -f -- "$new"' EXIT
   trap 'exit 143' TERM
-  # Only G1 archives heap objects on JDK 17.
   "$BALSA_JAVA" "${BALSA_START[@]}" -Xmx512m -cp "$1" -XX:+UseG1GC -Xshare:dump -XX:SharedClassListFile="$3" \
     -XX:SharedArchiveFile="$new" >/dev/null 2>&1 8<&- && cksum <"$new" >"$2.sum" && mv -f -- "$new" "$2"
 )
@@ -496,8 +494,7 @@ balsa_exec_with_archive() {
   [ -n "${BALSA_JAVA_MAJOR:-}" ] || balsa_require_java
   local sharing=()
   if [ -e "$1" ] && ! balsa_user_chose "$BALSA_OWN_SHARING"; then
-    sharing+=("-XX:SharedArchiveFile=$1" '-Xlog:cds*=off' '-Xlog:class+path*=off')
-    [ "$BALSA_JAVA_MAJOR" -lt 25 ] || sharing+=('-Xlog:aot*=off')
+    sharing+=("-XX:SharedArchiveFile=$1" '-Xlog:cds*=off' '-Xlog:class+path*=off' '-Xlog:aot*=off')
     # Without a checksum for balsa_is_intact, the JVM must detect corruption.
     [ -e "$1.sum" ] || sharing+=(-XX:+VerifySharedSpaces)
   fi

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # The image of kubernetes.yaml. Build it in the project of the lock service tutorial, as
-# docs/4-operate/kubernetes.md shows. The base needs sh and a JRE, 17 or newer, on its PATH.
-ARG BASE=eclipse-temurin:21-jre
+# docs/4-operate/kubernetes.md shows. The base needs sh and a JRE, 25 or newer, on its PATH.
+ARG BASE=eclipse-temurin:25-jre
 FROM ${BASE}
 
 COPY target/classes/ /opt/locks/classes/

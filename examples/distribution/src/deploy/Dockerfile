@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # In the unpacked archive: docker build -f deploy/Dockerfile -t balsa-kv .
-# This image is untested. The base needs bash and a JRE, 17 or newer.
-ARG BASE=eclipse-temurin:21-jre
+# This image is untested. The base needs bash and a JRE, 25 or newer.
+ARG BASE=eclipse-temurin:25-jre
 FROM ${BASE}
 
 COPY . /opt/balsa

@@ -1,6 +1,6 @@
 @echo off
 rem SPDX-License-Identifier: Apache-2.0
-rem Shared by the launchers. Sets BALSA_ROOT, BALSA_VERSION and BALSA_JAVA, or fails unless there is Java 17 or newer.
+rem Shared by the launchers. Sets BALSA_ROOT, BALSA_VERSION and BALSA_JAVA, or fails unless there is Java 25 or newer.
 rem Paths are always quoted and never inside parentheses, because they may hold spaces, ampersands and parentheses.
 set "BALSA_ROOT=%~dp0.."
 set /p BALSA_VERSION=<"%BALSA_ROOT%\RELEASE"
@@ -14,5 +14,5 @@ set "BALSA_JAVA=%JAVA_HOME:"=%\bin\java.exe"
 rem Loads a class without running it, which an older Java cannot.
 "%BALSA_JAVA%" --dry-run -cp "%BALSA_ROOT%\lib\*" dev.balsa.raft.wal.tool.WalTool >nul 2>&1
 if %errorlevel% equ 0 exit /b 0
-echo "%BALSA_JAVA%" is missing or cannot run Balsa; install a JRE, 17 or newer, or point JAVA_HOME at one 1>&2
+echo "%BALSA_JAVA%" is missing or cannot run Balsa; install a JRE, 25 or newer, or point JAVA_HOME at one 1>&2
 exit /b 1

@@ -1,5 +1,5 @@
 # The image of a member, with balsa-admin. README.md shows how to build and run it.
-# The base needs sh and a JRE, 17 or newer, on its PATH. The training also needs openssl.
+# The base needs sh and a JRE, 25 or newer, on its PATH. The training also needs openssl.
 ARG BASE=eclipse-temurin:25-jre
 FROM ${BASE}
 

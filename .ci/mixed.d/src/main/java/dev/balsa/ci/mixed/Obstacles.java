@@ -46,7 +46,7 @@ final class Obstacles {
                 found.add("the shared static field " + field + " is initialized differently");
               }
             });
-    return found;
+    return List.copyOf(found);
   }
 
   /** Only its own source file uses it, so each release can have its own. */

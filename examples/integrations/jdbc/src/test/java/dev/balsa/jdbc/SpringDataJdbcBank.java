@@ -6,10 +6,10 @@ import org.springframework.context.annotation.AnnotationConfigApplicationContext
 import org.springframework.context.annotation.Bean;
 import org.springframework.data.annotation.Id;
 import org.springframework.data.jdbc.core.JdbcAggregateTemplate;
+import org.springframework.data.jdbc.core.dialect.JdbcDialect;
 import org.springframework.data.jdbc.core.dialect.JdbcH2Dialect;
 import org.springframework.data.jdbc.repository.config.AbstractJdbcConfiguration;
 import org.springframework.data.jdbc.repository.config.EnableJdbcRepositories;
-import org.springframework.data.relational.core.dialect.Dialect;
 import org.springframework.data.relational.core.mapping.Table;
 import org.springframework.data.repository.CrudRepository;
 import org.springframework.jdbc.core.namedparam.NamedParameterJdbcOperations;
@@ -40,7 +40,7 @@ record SpringDataJdbcBank(Accounts accounts, JdbcAggregateTemplate template) imp
     /** Spring Data has no dialect for SQLite, which understands these statements of H2's. */
     @Bean
     @Override
-    public Dialect jdbcDialect(NamedParameterJdbcOperations operations) {
+    public JdbcDialect jdbcDialect(NamedParameterJdbcOperations operations) {
       return JdbcH2Dialect.INSTANCE;
     }
 

@@ -18,7 +18,6 @@ class MaelstromTest {
   @TempDir private Path store;
 
   @Test
-  @Tag("every-jdk")
   void aCorrectNodeIsValidUnderFaults() throws Exception {
     int code =
         Runs.run(

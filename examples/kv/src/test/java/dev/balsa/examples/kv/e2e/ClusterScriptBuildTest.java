@@ -32,7 +32,7 @@ class ClusterScriptBuildTest {
     for (String name : List.of("examples/kv/bin/balsa-cluster", "examples/kv/bin/lib.sh")) {
       Files.copy(Project.root().resolve(name), file(name));
     }
-    Files.writeString(file("jdk/release"), "JAVA_VERSION=\"17\"\n");
+    Files.writeString(file("jdk/release"), "JAVA_VERSION=\"25\"\n");
     program("java", "echo \"$@\"");
     program("mvn", "exit 1");
     Files.createFile(file("pom.xml"));

@@ -39,7 +39,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("e2e")
 @Timeout(300)
 @ExtendWith(SharedCluster.class)
-@Tag("every-jdk")
 class JetcdTest {
 
   private static Cluster cluster;

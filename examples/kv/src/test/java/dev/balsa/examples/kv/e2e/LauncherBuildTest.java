@@ -52,7 +52,7 @@ class LauncherBuildTest {
     for (String name : List.of(ADMIN_SCRIPT, WAL_SCRIPT, "examples/kv/bin/lib.sh")) {
       Files.copy(Project.root().resolve(name), file(name));
     }
-    Files.writeString(file("jdk/release"), "JAVA_VERSION=\"17\"\n");
+    Files.writeString(file("jdk/release"), "JAVA_VERSION=\"25\"\n");
     program("java", "echo \"$@\"");
     program("mvn", "exit 1");
     Files.writeString(file("pom.xml"), "<version>1</version>\n");
