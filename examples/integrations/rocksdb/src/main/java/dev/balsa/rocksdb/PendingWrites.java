@@ -26,6 +26,7 @@ import org.rocksdb.WriteOptions;
  * <p><b>Threads.</b> One thread writes. Any thread may call {@link #get} and {@link #scan}.
  */
 @NullMarked
+@SuppressWarnings("ReferenceEquality") // DELETED is a marker, and equals an empty value
 final class PendingWrites {
   /** The limit of the map. The undo log can take twice as much again. */
   static final int MAX_HEAP_BYTES = 8 << 20;

@@ -39,6 +39,9 @@ final class SafeOptions extends Options {
       "installs replace only the files in the machine's directory";
   private static final String FILTER = "it changes data at another time on each replica";
 
+  /** Preview 14 must open these files, in a snapshot or after a rollback. Its RocksDB is 8.8. */
+  private static final int MAX_TABLE_FORMAT = 6;
+
   /** The options that were left out, each with the reason. */
   final List<String> ignored = new ArrayList<>();
 
@@ -91,6 +94,8 @@ final class SafeOptions extends Options {
     synchronized (blocks) {
       ChecksumType checksum = blocks.checksumType();
       IndexType index = blocks.indexType();
+      int format = blocks.formatVersion();
+      blocks.setFormatVersion(Math.min(format, MAX_TABLE_FORMAT));
       if (ignore(checksum == ChecksumType.kNoChecksum, "kNoChecksum", "corruption would spread")) {
         blocks.setChecksumType(ChecksumType.kCRC32c);
       }
@@ -107,18 +112,18 @@ final class SafeOptions extends Options {
       } else {
         super.setTableFormatConfig(blocks);
       }
-      blocks.setChecksumType(checksum).setIndexType(index);
+      blocks.setChecksumType(checksum).setIndexType(index).setFormatVersion(format);
     }
     return this;
   }
 
   /**
-   * Each command with a key looks up a row that does not exist, which a filter answers at once.
+   * Sets the table format, and filters: each command with a key looks up a row that does not exist.
    * Call this before the application's own settings, so that those prevail.
    */
-  void addKeyFilters() {
+  void setDefaults() {
+    setTableFormatConfig(new BlockBasedTableConfig());
     if (!mayHaveUnsafeFiles) {
-      setTableFormatConfig(new BlockBasedTableConfig());
       setMemtableWholeKeyFiltering(true).setMemtablePrefixBloomSizeRatio(0.02);
     }
   }

@@ -493,7 +493,7 @@ public abstract class MachineContract<
 
     /** Ends when the node stops, which refuses the delay. */
     private void checkRepeatedly(RaftNode<?> node) {
-      var unused =
+      var _ =
           node.after(Duration.ofSeconds(4))
               .thenCompose(
                   due -> node.checkState().thenAccept(checks::add).exceptionally(e -> null))

@@ -140,7 +140,7 @@ class RocksReleaseTest {
 
       // As if a leader with the copy had logged the raise.
       byte[] raise = test.node().machineControl().orElseThrow().versionEntry(3);
-      var unused = test.node().proposeChecked(CheckedEntry.of(raise));
+      var _ = test.node().proposeChecked(CheckedEntry.of(raise));
       assertThatThrownBy(() -> test.apply("b"))
           .hasStackTraceContaining("start the build that the group ran at version 2");
       test.restart(RocksReleaseTest::chain);

@@ -215,28 +215,28 @@ class RocksReplicasTest {
       String key =
           "sssssssssss".substring(0, random.nextInt(3) * 4)
               + Integer.toString(random.nextInt(9), 3).substring(random.nextInt(2));
-      switch (random.nextInt(6)) {
+      return switch (random.nextInt(6)) {
         case 0 -> {
           data.remove(key);
-          return "delete," + key;
+          yield "delete," + key;
         }
         case 1 -> {
           read.add(data.getOrDefault(key, "none"));
-          return "get," + key;
+          yield "get," + key;
         }
         case 2 -> {
           data.entrySet().stream()
               .filter(entry -> entry.getKey().startsWith(key))
               .limit(ScriptMachine.SCAN_LIMIT)
               .forEach(entry -> read.add(entry.toString()));
-          return "scan," + key;
+          yield "scan," + key;
         }
         default -> {
           String value = random.nextInt(4) == 0 ? "" : "v" + random.nextInt(1000);
           data.put(key, value);
-          return "put," + key + "," + value;
+          yield "put," + key + "," + value;
         }
-      }
+      };
     }
   }
 
