@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote.json;
 
+import java.io.IOException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
@@ -23,7 +24,10 @@ final class JsonMistakes {
   private JsonMistakes() {}
 
   /** The first mistake in a text that the parser has refused, with its remedy. */
-  static String describe(String json) {
+  static String describe(String json, IOException refusal) {
+    if (String.valueOf(refusal.getMessage()).startsWith("Unpaired surrogate")) {
+      return "a string has an unpaired surrogate; send valid Unicode";
+    }
     for (Matcher token = TOKEN.matcher(json); token.find(); ) {
       if (token.group("comma") != null) {
         return "it has a trailing comma; remove the comma after the last element";

@@ -75,7 +75,7 @@ public final class JsonToBytes {
       return bytes;
     } catch (IOException e) {
       // Gson's own message advises to make the parser lenient.
-      throw error(in.getPath(), "malformed JSON; " + JsonMistakes.describe(json));
+      throw error(in.getPath(), "malformed JSON; " + JsonMistakes.describe(json, e));
     }
   }
 

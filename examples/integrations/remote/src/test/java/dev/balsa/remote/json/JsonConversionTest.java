@@ -281,7 +281,7 @@ class JsonConversionTest {
             "{'count': 'two'}", "[1].count: found 'two', but expected Integer",
             "{'type': 5}", "[1].type: found a number, but expected String",
             "{'type': null}", "[1].type: found null, but expected String",
-            "{'type': '\\ud800'}", "[1].type: found",
+            "{'type': '\\ud800'}", "[1].type: malformed JSON; a string has an unpaired surrogate",
             "{'type': 'b'}", "[1].count: found nothing, but expected Integer",
             "{'cuont': 1}",
                 "[1].cuont: found the unknown name 'cuont', but expected Line: {\"type\": String, \"count\": Integer}",

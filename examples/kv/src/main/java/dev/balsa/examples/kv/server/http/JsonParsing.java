@@ -49,14 +49,21 @@ final class JsonParsing {
         new InputStreamReader(
             new ByteArrayInputStream(text, 0, length), StandardCharsets.UTF_8.newDecoder());
     try (JsonReader in = new JsonReader(characters)) {
-      // Comments and single quotes could hide values from the scan in JsonRequests.
+      // Comments and single quotes could hide values from the scan in JsonRequests. Protobuf
+      // would store an unpaired surrogate as a question mark.
       in.setStrictness(Strictness.STRICT);
       return readObject(in, type).toByteArray();
     } catch (CharacterCodingException e) {
       throw invalid("malformed JSON: the request must be UTF-8");
     } catch (IOException e) {
-      Matcher position = POSITION.matcher(String.valueOf(e.getMessage()));
-      throw invalid("malformed JSON" + (position.find() ? position.group() : ""));
+      String cause = String.valueOf(e.getMessage());
+      Matcher position = POSITION.matcher(cause);
+      throw invalid(
+          "malformed JSON"
+              + (position.find() ? position.group() : "")
+              + (cause.startsWith("Unpaired surrogate")
+                  ? ": a string must be valid Unicode, without unpaired surrogates"
+                  : ""));
     }
   }
 
@@ -130,12 +137,7 @@ final class JsonParsing {
   private static String readString(JsonReader in, FieldDescriptor field)
       throws IOException, StatusException {
     expect(in, JsonToken.STRING, field, "a string");
-    String text = in.nextString();
-    // Protobuf would store an unpaired surrogate as a question mark.
-    if (text.codePoints().anyMatch(c -> Character.getType(c) == Character.SURROGATE)) {
-      throw mustBe(field, "valid Unicode, without unpaired surrogates");
-    }
-    return text;
+    return in.nextString();
   }
 
   private static EnumValueDescriptor readEnum(JsonReader in, FieldDescriptor field)
