@@ -120,7 +120,7 @@ class BeforeTheRaiseTest {
         super(claims);
       }
 
-      /** Counts how often one job, which its hash stands for, was claimed in a row. */
+      /* Counts how often one job, which its hash stands for, was claimed in a row. */
       @Override
       protected Done apply(Claim claim, long index) {
         long job = 100L * claim.job().hashCode();

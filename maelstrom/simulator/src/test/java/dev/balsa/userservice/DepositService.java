@@ -102,7 +102,7 @@ class DepositService implements Service<Deposits, Long, Long, Long> {
         private void audit(long term) {
           if (leads == term) {
             byte[] command = ("audit " + term).getBytes(StandardCharsets.UTF_8);
-            var unused = isFenced ? node.proposeAsLeader(term, command) : node.propose(command);
+            var _ = isFenced ? node.proposeAsLeader(term, command) : node.propose(command);
             var unusedTimer = node.after(Duration.ofMillis(100)).thenRun(() -> audit(term));
           }
         }

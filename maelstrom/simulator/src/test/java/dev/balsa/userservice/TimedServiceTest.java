@@ -90,7 +90,7 @@ class TimedServiceTest {
       return new NodeListener() {
         @Override
         public void onLeaderReady(long group, long term) {
-          var unused = replica.node().raiseApplicationVersion(2);
+          var _ = replica.node().raiseApplicationVersion(2);
         }
       };
     }

@@ -33,12 +33,12 @@ final class IncomingCall extends SimpleChannelInboundHandler<ByteBuf> {
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
     long millis = wiring.options().handshakeTimeout.toMillis();
-    var unused = ctx.executor().schedule(() -> closeIfIdle(ctx), millis, TimeUnit.MILLISECONDS);
+    var _ = ctx.executor().schedule(() -> closeIfIdle(ctx), millis, TimeUnit.MILLISECONDS);
   }
 
   private void closeIfIdle(ChannelHandlerContext ctx) {
     if (!hasRequest) {
-      var unused = ctx.close();
+      var _ = ctx.close();
     }
   }
 
@@ -51,7 +51,7 @@ final class IncomingCall extends SimpleChannelInboundHandler<ByteBuf> {
     hasRequest = true;
     if (!wiring.listener().addresses().containsKey(peer.id())) {
       // Removed since the handshake.
-      var unused = ctx.close();
+      var _ = ctx.close();
       return;
     }
     handler.onCall(

@@ -83,11 +83,11 @@ final class OutgoingCall extends SimpleChannelInboundHandler<ByteBuf> implements
     channel = accepted;
     if (ended.get()) {
       // Reported as not sent, so the caller may be repeating it already.
-      var unused = accepted.close();
+      var _ = accepted.close();
       return;
     }
     accepted.pipeline().addLast(new FrameDecoder(PeerCall.MAX_BYTES), this);
-    var unused =
+    var _ =
         accepted.writeAndFlush(
             SnapshotFrames.frame(accepted.alloc(), request), accepted.voidPromise());
   }
@@ -142,7 +142,7 @@ final class OutgoingCall extends SimpleChannelInboundHandler<ByteBuf> implements
     }
     Channel open = channel;
     if (open != null) {
-      var unused = open.close();
+      var _ = open.close();
     }
     onEnd.run();
     return true;

@@ -62,7 +62,7 @@ class SharedThreadTest {
 
   private Thread callListener(RaftNode<Boolean> node) throws Exception {
     assertThat(node.propose(new byte[1]).get()).as("applied on the transport's thread").isFalse();
-    var unused = node.takeSnapshot();
+    var _ = node.takeSnapshot();
     return loop.get();
   }
 

@@ -271,7 +271,7 @@ class InheritedOwnerTest {
                       .get(host)
                       .restore(1, backup, Set.of(), RestoreOptions.DEFAULTS.replacing())
                   : hosts.get(host).createFrom(2, all, backup, 1);
-      var unused = attempt.apply(2);
+      var _ = attempt.apply(2);
       RaftHost second = hosts.get(2L).catalog().host();
       cluster.runUntil(
           () ->

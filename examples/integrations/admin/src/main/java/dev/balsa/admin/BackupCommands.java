@@ -86,7 +86,7 @@ final class BackupCommands {
           () -> {
             command.interrupt();
             try {
-              var unused = ended.await(2, TimeUnit.SECONDS);
+              var _ = ended.await(2, TimeUnit.SECONDS);
             } catch (InterruptedException e) {
               Thread.currentThread().interrupt();
             }

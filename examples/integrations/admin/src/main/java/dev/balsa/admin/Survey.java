@@ -164,7 +164,9 @@ final class Survey {
       List<Long> ids =
           hosts.stream().map(host -> host.report().getFoundingId()).filter(id -> id != 0).toList();
       foundingId =
-          ids.stream().max(Comparator.comparing(id -> Collections.frequency(ids, id))).orElse(0L);
+          ids.stream()
+              .max(Comparator.comparingInt(id -> Collections.frequency(ids, id)))
+              .orElse(0L);
     }
     hosts.forEach(this::add);
   }

@@ -43,13 +43,13 @@ final class UnderscoreResolver extends NameResolver.Factory {
   @Override
   public NameResolver newNameResolver(URI target, NameResolver.Args args) {
     return new NameResolver() {
-      /** Without the port, which gRPC cannot split from such a name. */
+      /* Without the port, which gRPC cannot split from such a name. */
       @Override
       public String getServiceAuthority() {
         return host;
       }
 
-      /** Only once, because a channel that is not connected is replaced. */
+      /* Only once, because a channel that is not connected is replaced. */
       @Override
       public void start(Listener2 listener) {
         Objects.requireNonNull(args.getOffloadExecutor())

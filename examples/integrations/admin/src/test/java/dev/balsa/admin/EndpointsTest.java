@@ -38,7 +38,7 @@ class EndpointsTest {
         CommandLine.populateCommand(
             new Endpoints(), "--cacert=" + ca.file, "--cert=" + ops, "--key=" + ops);
     try (var server = new ResumingServer(ca.certificates("CN=host", ca), version)) {
-      var unused =
+      var _ =
           endpoints
               .stub("127.0.0.1:" + server.port())
               .withWaitForReady()

@@ -52,8 +52,12 @@ class PromoteTest {
       cluster.host(dead).stop();
       TestCluster.Host added = cluster.join();
 
-      String add = "add 4 %s --client-address %s --promote";
-      assertThat(admin(add.formatted(added.peerAddress, added.address)).exits(0).out())
+      assertThat(
+              admin(
+                      "add 4 %s --client-address %s --promote"
+                          .formatted(added.peerAddress, added.address))
+                  .exits(0)
+                  .out())
           .contains("added voter 4");
       assertThat(members().learners().toArray()).containsExactly(dead);
       assertThat(admin("promote 4").exits(0).out()).contains("member 4 votes already");

@@ -18,6 +18,7 @@ import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
+import java.util.Date;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Function;
@@ -63,18 +64,15 @@ final class ExactValues {
   /** The column's value, in a type that depends on no time zone. Null for NULL. */
   static @Nullable Object stored(ResultSet row, int column) throws SQLException {
     Object value = row.getObject(column);
-    if (value instanceof Timestamp) {
-      return row.getObject(column, LocalDateTime.class);
-    } else if (value instanceof java.util.Date) {
-      return value instanceof Time
-          ? row.getObject(column, LocalTime.class)
-          : row.getObject(column, LocalDate.class);
-    } else if (value instanceof Float real) {
-      return real.doubleValue(); // Float.toString varies with the JDK
-    }
-    return value instanceof Clob
-        ? row.getString(column)
-        : value instanceof Blob ? row.getBytes(column) : value;
+    return switch (value) {
+      case Timestamp _ -> row.getObject(column, LocalDateTime.class);
+      case Time _ -> row.getObject(column, LocalTime.class);
+      case Date _ -> row.getObject(column, LocalDate.class);
+      case Float real -> real.doubleValue(); // Float.toString varies with the JDK
+      case Clob _ -> row.getString(column);
+      case Blob _ -> row.getBytes(column);
+      case null, default -> value;
+    };
   }
 
   /** Null if the type cannot hold the value, or is not the type of a parameter. */

@@ -67,7 +67,7 @@ final class H2Interrupter implements Interrupter {
       // Setting the timeout clears a cancellation. It is looked up first, so none can stay.
       Method clear = session.getClass().getMethod("setQueryTimeout", int.class);
       Object timeout = call(session, "getQueryTimeout");
-      var unused = cancels ? call(session, "cancel") : clear.invoke(session, timeout);
+      var _ = cancels ? call(session, "cancel") : clear.invoke(session, timeout);
       isCancelled = cancels;
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException("this version of H2 cannot stop a query", e);

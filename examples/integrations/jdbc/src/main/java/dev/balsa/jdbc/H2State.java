@@ -39,7 +39,7 @@ record H2State(Sql reader, Map<String, List<String>> columnsByTable, TableHashes
     try {
       reader.execute("SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL SNAPSHOT");
       // The first read fixes what the transaction sees of all tables.
-      var unused = reader.strings("SELECT owner FROM balsa_state");
+      var _ = reader.strings("SELECT owner FROM balsa_state");
       Map<String, List<String>> columns = new TreeMap<>();
       // By name, because * leaves out invisible columns.
       for (List<String> column :

@@ -71,6 +71,7 @@ final class Journal {
   }
 
   /** Drops the last write, if it was added with this very array and then did not run. */
+  @SuppressWarnings("ReferenceEquality") // equal values can belong to an earlier write
   void forget(@Nullable Object[] values) {
     if (!writes.isEmpty() && writes.get(writes.size() - 1).values == values) {
       writes.remove(writes.size() - 1);
@@ -81,7 +82,7 @@ final class Journal {
   void run(String text) throws SQLException {
     Object[] none = {};
     add(text, none, SqlClock.LOCAL);
-    var unused = sql.run(text, none, Journal::execute);
+    var _ = sql.run(text, none, Journal::execute);
   }
 
   /** Marks the point to which {@link #undo} returns. */
@@ -151,7 +152,7 @@ final class Journal {
       if (strict != null) {
         strict.beforeRepeat(write.clock);
       }
-      var unused = sql.run(write.text, write.values, Journal::execute);
+      var _ = sql.run(write.text, write.values, Journal::execute);
     }
   }
 

@@ -144,7 +144,7 @@ final class Parameters {
 
   private static Number forH2(Number number, boolean isStrict) {
     if (number instanceof BigDecimal || number instanceof BigInteger) {
-      var unused = decimal(number);
+      var _ = decimal(number);
     } else if (isStrict) {
       requirePrimitive(number);
     }

@@ -122,12 +122,12 @@ final class RecordMapper<T> implements RowMapper<T> {
     Object value = ExactValues.convert(stored, component.type);
     if (value == null) {
       // The message leaves out the value, because it reaches logs and remote callers.
-      String problem =
-          "its column's %s does not convert exactly to %s; change the component's type, or CAST the column";
+
       throw mismatch(
           component,
           labels,
-          problem.formatted(stored.getClass().getSimpleName(), component.type.getSimpleName()));
+          "its column's %s does not convert exactly to %s; change the component's type, or CAST the column"
+              .formatted(stored.getClass().getSimpleName(), component.type.getSimpleName()));
     }
     return component.isOptional ? Optional.of(value) : value;
   }

@@ -151,7 +151,7 @@ final class SqliteCheckpointer implements AutoCloseable {
     isUnsupported = !isSafeIn(writer.strings("SELECT sqlite_version()").get(0));
     if (!isUnsupported) {
       copier = new WalCopier(file, readers, onFailure);
-      var unused = SqliteSpace.number(writer, "PRAGMA wal_autocheckpoint = 0");
+      var _ = SqliteSpace.number(writer, "PRAGMA wal_autocheckpoint = 0");
     }
   }
 

@@ -173,16 +173,12 @@ final class SqliteFunctions {
     @Override
     protected void xFunc() throws SQLException {
       try {
-        Object value = evaluate();
-        if (value == null) {
-          result();
-        } else if (value instanceof Double real) {
-          result(real.doubleValue());
-        } else if (value instanceof Number integer) {
-          result(integer.longValue());
-        } else {
-          result(value.toString());
-        }
+        switch (evaluate()) {
+case null -> result();
+case Double real -> result(real.doubleValue());
+case Number integer -> result(integer.longValue());
+case Object text -> result(text.toString());
+}
       } catch (SQLException e) {
         failure = e;
         error(e.getMessage());

@@ -127,7 +127,7 @@ final class SqliteInterrupter extends ProgressHandler implements Interrupter {
   @Override
   public void cleanUp() throws SQLException {
     sql.closeCachedStatements();
-    var unused = database.rollBack(sql, /* hasSavepoint= */ false);
+    var _ = database.rollBack(sql, /* hasSavepoint= */ false);
     sql.execute("PRAGMA writable_schema = RESET");
   }
 }

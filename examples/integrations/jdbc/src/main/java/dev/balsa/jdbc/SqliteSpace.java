@@ -151,7 +151,7 @@ final class SqliteSpace {
   /** Moves the WAL into the file. One that outlived it would be applied to its successor. */
   static void requireUnused(Path file) throws IOException, SQLException {
     try (Sql last = open(file, "?fullfsync=true")) {
-      var unused = number(last, "PRAGMA schema_version");
+      var _ = number(last, "PRAGMA schema_version");
     }
     if (Files.exists(sibling(file, "-wal"))) {
       throw new IOException("another connection has " + file + " open, or its disk is full");

@@ -130,15 +130,17 @@ record SqliteState(SqlDatabase database, Sql reader, boolean isComplete, TableHa
   private static void writeValue(ResultSet row, int column, DataOutputStream out)
       throws IOException, SQLException {
     Object value = row.getObject(column);
-    if (value == null) {
-      out.writeByte('n');
-    } else if (value instanceof Double real) {
+switch (value) {
+case null -> out.writeByte('n');
+case Double real -> {
       out.writeByte('d');
       out.writeDouble(real);
-    } else if (value instanceof Number integer) {
+}
+case Number integer -> {
       out.writeByte('i');
       out.writeLong(integer.longValue());
-    } else {
+}
+default -> {
       out.writeByte(value instanceof String ? 't' : 'b');
       // The stored bytes, since text need not be valid UTF-8.
       writeBytes(
@@ -146,7 +148,8 @@ record SqliteState(SqlDatabase database, Sql reader, boolean isComplete, TableHa
               ? blob
               : Objects.requireNonNullElse(row.getBytes(column), new byte[0]),
           out);
-    }
+}
+}
   }
 
   private static void writeBytes(byte[] bytes, DataOutputStream out) throws IOException {

@@ -32,7 +32,7 @@ final class StackReserve {
       // JDK 17 generates an accessor after 15 reflective calls of one method.
       Method getter = SQLException.class.getMethod("getErrorCode");
       for (int i = 0; i < 20; i++) {
-        var unused = getter.invoke(failure);
+        var _ = getter.invoke(failure);
       }
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException(e);
@@ -41,7 +41,7 @@ final class StackReserve {
 
   /** Throws {@link StackOverflowError} unless the stack has space for a statement. */
   static void require() {
-    var unused = descend(FRAMES, 1, 2, 3, 4, 5, 6, 7, 8);
+    var _ = descend(FRAMES, 1, 2, 3, 4, 5, 6, 7, 8);
   }
 
   /** Each frame must keep its values across the call, so that few calls cover the reserve. */

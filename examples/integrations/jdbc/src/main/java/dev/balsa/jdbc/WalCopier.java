@@ -56,7 +56,7 @@ final class WalCopier {
     connection = SqliteSpace.open(file, "?synchronous=NORMAL&fullfsync=true");
     try {
       connection.connection().setAutoCommit(true);
-      var unused = SqliteSpace.number(connection, "PRAGMA schema_version"); // opens the WAL
+      var _ = SqliteSpace.number(connection, "PRAGMA schema_version"); // opens the WAL
       pageBytes = SqliteSpace.number(connection, "PRAGMA page_size");
     } catch (SQLException e) {
       connection.close();

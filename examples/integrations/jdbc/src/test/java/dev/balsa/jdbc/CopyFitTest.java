@@ -151,7 +151,7 @@ class CopyFitTest {
     assertRefused(() -> owner.until(3, stamps(2)), "has already called runUntil");
 
     Stamps started = stamps(1);
-    var unused = started.machineControl();
+    var _ = started.machineControl();
     assertRefused(() -> stamps(2).until(2, started), "already in use");
     assertRefused(() -> started.until(2, stamps(1)), "only in the constructor");
   }

@@ -103,7 +103,7 @@ class EarlierReleaseTest {
   @ValueSource(ints = {1, 2})
   void anOverdueDeadlineFiresBetweenTheFirstCommandsAfterTheRaise(int oldest) {
     try (var test = start(oldest, 2)) {
-      var unused = TypedGroup.of(test.node(), test.read(machine -> machine)).propose("overdue");
+      var _ = TypedGroup.of(test.node(), test.read(machine -> machine)).propose("overdue");
       assertThat(test.apply("count timers")).isZero();
       assertThat(test.read(Stamps::rows)).containsExactly("fired by 2:2");
     }

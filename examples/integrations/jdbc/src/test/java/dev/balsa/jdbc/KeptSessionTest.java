@@ -81,7 +81,7 @@ class KeptSessionTest {
       assertThat(group.run(both -> debit(both.get(0)))).isEqualTo("1");
       group.append(Replica.Log.level(6));
       assertThatThrownBy(
-              () -> group.run(both -> debitAndEnd(both.get(1), unused -> both.get(0).rollback())))
+              () -> group.run(both -> debitAndEnd(both.get(1), _ -> both.get(0).rollback())))
           .hasMessageContainingAll("cannot apply", "within one call");
     }
   }

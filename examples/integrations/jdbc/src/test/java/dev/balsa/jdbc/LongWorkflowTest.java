@@ -41,36 +41,37 @@ class LongWorkflowTest {
 
     @Override
     protected Long apply(Command command, long index) {
-      if (command instanceof Open open) {
-        update(
-            "INSERT INTO deals VALUES (?, ?, ?, ?, 1, '', 0)",
-            index,
-            open.buyer,
-            open.seller,
-            open.amount);
-        return index;
-      } else if (command instanceof Fund fund) {
-        return step(
-            "2 WHERE stage = 1 AND id = ? AND buyer = ? AND amount = ?",
-            fund.id,
-            fund.payer,
-            fund.amount);
-      } else if (command instanceof Ship ship) {
-        return step("3 WHERE stage = 2 AND id = ? AND seller = ?", ship.id, ship.by);
-      } else if (command instanceof Dispute dispute) {
-        return step("4 WHERE stage = 3 AND id = ? AND buyer = ?", dispute.id, dispute.by);
-      } else if (command instanceof Assign assign) {
-        return step("5, arbiter = ?2 WHERE stage = 4 AND id = ?1", assign.id, assign.arbiter);
-      } else if (command instanceof Resolve resolve) {
-        return step(
-            "6, percent = ?3 WHERE stage = 5 AND id = ?1 AND arbiter = ?2",
-            resolve.id,
-            resolve.arbiter,
-            resolve.percent);
-      } else if (command instanceof Confirm confirm) {
-        return step("7 WHERE stage = 3 AND id = ? AND buyer = ?", confirm.id, confirm.by);
-      }
-      return step("8 WHERE stage < 3 AND id = ?", ((Cancel) command).id);
+      return switch (command) {
+        case Open open -> {
+          update(
+              "INSERT INTO deals VALUES (?, ?, ?, ?, 1, '', 0)",
+              index,
+              open.buyer,
+              open.seller,
+              open.amount);
+          yield index;
+        }
+        case Fund fund ->
+            step(
+                "2 WHERE stage = 1 AND id = ? AND buyer = ? AND amount = ?",
+                fund.id,
+                fund.payer,
+                fund.amount);
+        case Ship ship -> step("3 WHERE stage = 2 AND id = ? AND seller = ?", ship.id, ship.by);
+        case Dispute dispute ->
+            step("4 WHERE stage = 3 AND id = ? AND buyer = ?", dispute.id, dispute.by);
+        case Assign assign ->
+            step("5, arbiter = ?2 WHERE stage = 4 AND id = ?1", assign.id, assign.arbiter);
+        case Resolve resolve ->
+            step(
+                "6, percent = ?3 WHERE stage = 5 AND id = ?1 AND arbiter = ?2",
+                resolve.id,
+                resolve.arbiter,
+                resolve.percent);
+        case Confirm confirm ->
+            step("7 WHERE stage = 3 AND id = ? AND buyer = ?", confirm.id, confirm.by);
+        case Cancel cancel -> step("8 WHERE stage < 3 AND id = ?", cancel.id);
+      };
     }
 
     private Long step(String change, Object... values) {

@@ -161,7 +161,7 @@ final class Replica extends JdbcMachine<Long, String> implements Timed {
 
   @Override
   public void onTime(Instant now) throws Exception {
-    var unused = onTime.run(this);
+    var _ = onTime.run(this);
   }
 
   byte[] settings(boolean isStrict) {

@@ -339,7 +339,7 @@ class ReportsTest {
     try {
       sql.execute(
           "CREATE TEMP TRIGGER filling AFTER UPDATE ON balsa_state BEGIN INSERT INTO t VALUES (zeroblob(1000000)); END");
-      var unused = SqliteSpace.number(sql, "PRAGMA max_page_count = 100");
+      var _ = SqliteSpace.number(sql, "PRAGMA max_page_count = 100");
     } catch (SQLException e) {
       throw new AssertionError(e);
     }

@@ -129,7 +129,7 @@ final class RewindCluster implements AutoCloseable {
 
   /** Returns the index at which all members have halted. */
   long halt() {
-    var unused = group(1).propose(RewindMachines.POISON);
+    var _ = group(1).propose(RewindMachines.POISON);
     until(() -> nodes.values().stream().allMatch(node -> node.haltedEntry().isPresent()));
     return node(1).haltedEntry().orElseThrow().index();
   }

@@ -292,7 +292,7 @@ class RewindTest {
     cluster.stop(1);
     cluster.stop(2);
     long commit = cluster.node(3).status().hardState().commit();
-    var unused = cluster.group(3).propose("uncommitted");
+    var _ = cluster.group(3).propose("uncommitted");
     cluster.tick(1);
     cluster.close();
 
@@ -370,7 +370,7 @@ class RewindTest {
     cluster.stop(2);
     cluster.tick(100);
     RaftHost host = cluster.node(3).host();
-    var unused = host.recover(cluster.await(host.planRecovery(1, 3)));
+    var _ = host.recover(cluster.await(host.planRecovery(1, 3)));
     cluster.until(() -> cluster.node(3).status().snapshotIndex() > base);
     cluster.close();
 

@@ -167,7 +167,7 @@ class RollingMigrationTest {
     deploy(Migration.sql(2, addColumn, "DELETE FROM authors", "DROP TABLE missing"));
     assertThatThrownBy(() -> raise(1)).hasMessageContainingAll("trial", "DROP TABLE missing");
     // An earlier release logs the raise without a trial.
-    var unused = nodes.get(1).propose(nodes.get(1).machineControl().orElseThrow().versionEntry(2));
+    var _ = nodes.get(1).propose(nodes.get(1).machineControl().orElseThrow().versionEntry(2));
     await(() -> nodes.values().stream().allMatch(node -> node.haltedEntry().isPresent()));
     long index = nodes.get(1).haltedEntry().orElseThrow().index();
     awaitServed(() -> nodes.get(1).skipEntry(index, Set.of()));

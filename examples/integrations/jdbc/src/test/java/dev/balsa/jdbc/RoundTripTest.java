@@ -46,8 +46,7 @@ import net.jqwik.api.lifecycle.BeforeContainer;
  * any default time zone: in a client's read at once, and in a command from feature level 4.
  */
 class RoundTripTest {
-  private static final String TABLE =
-      "CREATE TABLE v (id INT, s VARCHAR, n BIGINT, f DOUBLE PRECISION, d %s, b BOOLEAN, y VARBINARY, u UUID, dt DATE, tm TIME(9), ts TIMESTAMP(9))";
+
   private static final long FIRST_DAY = LocalDate.of(0, 1, 1).toEpochDay();
   private static final long LAST_DAY = LocalDate.of(9999, 12, 31).toEpochDay();
   private static final List<Replica> REPLICAS = new ArrayList<>();
@@ -94,7 +93,9 @@ class RoundTripTest {
   static void openReplicas() throws IOException {
     root = Files.createTempDirectory("round-trip");
     for (SqlDatabase database : List.of(SqlDatabase.sqlite(), SqlDatabase.h2())) {
-      String table = TABLE.formatted(database.isH2() ? "DECFLOAT" : "DECIMAL");
+      String table =
+          "CREATE TABLE v (id INT, s VARCHAR, n BIGINT, f DOUBLE PRECISION, d %s, b BOOLEAN, y VARBINARY, u UUID, dt DATE, tm TIME(9), ts TIMESTAMP(9))"
+              .formatted(database.isH2() ? "DECFLOAT" : "DECIMAL");
       for (int mode = 0; mode < 4; mode++) {
         Path directory = root.resolve("m" + REPLICAS.size());
         Replica replica = new Replica(database, new Replica.Log(), directory, false, table).start();

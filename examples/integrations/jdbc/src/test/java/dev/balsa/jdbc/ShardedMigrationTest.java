@@ -189,7 +189,7 @@ class ShardedMigrationTest {
   @Test
   void aHostThatCouldNeverRaiseToTheMachinesOwnCodeStartsNoShard() throws Exception {
     Shards<String, Long, Stamps> service = deployStamps(1, 2, 1);
-    var unused = service.create(1, Set.of(1L));
+    var _ = service.create(1, Set.of(1L));
     await(
         () ->
             get(service.list()).stream()

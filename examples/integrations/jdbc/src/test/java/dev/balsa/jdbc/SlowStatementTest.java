@@ -150,7 +150,7 @@ class SlowStatementTest {
     private void maybeScan(String kind) {
       if (isDue && call.endsWith(kind)) {
         isDue = false;
-        var unused = query(SCAN, row -> pause());
+        var _ = query(SCAN, row -> pause());
       }
     }
   }

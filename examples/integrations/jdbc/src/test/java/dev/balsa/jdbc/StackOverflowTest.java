@@ -92,7 +92,7 @@ class StackOverflowTest {
 
   /** The first getter overflows at each point of its failure. */
   private static String textAfterAFailure(ResultSet row) throws SQLException {
-    var unused =
+    var _ =
         fromFullStack(
             () -> {
               try {

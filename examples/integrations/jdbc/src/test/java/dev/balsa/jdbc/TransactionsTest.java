@@ -170,7 +170,7 @@ class TransactionsTest {
             () ->
                 replica.run(
                     machine -> {
-                      var unused = steps("begin 1 rollback").run(machine);
+                      var _ = steps("begin 1 rollback").run(machine);
                       throw new IOException("only here");
                     }))
         .hasMessageContainingAll("cannot apply", "only here");
@@ -181,7 +181,7 @@ class TransactionsTest {
             () ->
                 replica.run(
                     machine -> {
-                      var unused = steps("begin 1").run(machine);
+                      var _ = steps("begin 1").run(machine);
                       assertThatThrownBy(() -> machine.map(IDS, failing))
                           .hasMessageContaining(message);
                       return steps("rollback").run(machine);

@@ -57,7 +57,7 @@ final class UndoShops {
         : new InSql(kind.equals("h2") ? SqlDatabase.h2() : SqlDatabase.sqlite(), version, journal);
   }
 
-  private interface Store extends Timed {
+  interface Store extends Timed {
     long free();
 
     void add(long pieces);

@@ -292,7 +292,7 @@ class UndoTest {
     cluster.stop(1);
     cluster.stop(2);
     long end = cluster.node(3).status().hardState().commit() + 1;
-    var unused = cluster.group(3).propose("add 4");
+    var _ = cluster.group(3).propose("add 4");
     cluster.tick(1);
     cluster.close();
 
@@ -342,7 +342,7 @@ class UndoTest {
       cluster = new RewindCluster(directory.resolve(disks));
       cluster.backups.add(common);
       cluster.start(() -> UndoShops.of(kind, version, live));
-      var unused = cluster.group(1).propose(disks.equals("live") ? "add 50" : "add 10");
+      var _ = cluster.group(1).propose(disks.equals("live") ? "add 50" : "add 10");
       cluster.await(cluster.group(1).propose("add 1"));
       cluster.backUp(3);
       ends.add(cluster.backups.remove(1));

@@ -114,7 +114,7 @@ public final class BalsaMetrics implements MeterBinder, AutoCloseable {
       shards.register(meters);
     }
     if (types.isEmpty()) {
-      var unused = timer.scheduleWithFixedDelay(this::refresh, 1, 1, TimeUnit.SECONDS);
+      var _ = timer.scheduleWithFixedDelay(this::refresh, 1, 1, TimeUnit.SECONDS);
     }
     types.add(new TypeMeters(meters, host));
     taggedKinds.forEach(kind -> tagged.add(kind.apply(meters)));

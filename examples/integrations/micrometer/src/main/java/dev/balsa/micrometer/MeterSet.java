@@ -62,7 +62,7 @@ final class MeterSet implements MetricVisitor {
   void total(String name, String description, DoubleSupplier value, String... moreTags) {
     // Micrometer holds the object weakly and the function strongly, so the function captures it.
     meters.add(
-        FunctionCounter.builder(PREFIX + name, value, unused -> value.getAsDouble())
+        FunctionCounter.builder(PREFIX + name, value, _ -> value.getAsDouble())
             .tags(tags.and(moreTags))
             .description(description)
             .register(registry));

@@ -43,7 +43,7 @@ final class ShardMeters {
   /** A listing needs a quorum, for which a scrape must not wait. So it serves the next scrape. */
   private long count(Predicate<ShardInfo> which) {
     if (isListing.compareAndSet(false, true)) {
-      var unused =
+      var _ =
           shards
               .list()
               .thenAccept(

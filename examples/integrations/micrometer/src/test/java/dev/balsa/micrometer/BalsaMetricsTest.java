@@ -136,7 +136,7 @@ class BalsaMetricsTest {
     assertThat(gauge("shard_replicas_down")).isZero();
     assertThat(gauge("shards_with_problems")).isZero();
     await(() -> shards.catalog().readyTerm() != 0);
-    var unused = shards.create(7, Set.of(1L));
+    var _ = shards.create(7, Set.of(1L));
     await(() -> gauge("shard_replicas_down") == 1 && gauge("shards_with_problems") == 1);
     assertThat(gauge("shards_lost")).isZero();
   }
@@ -160,7 +160,7 @@ class BalsaMetricsTest {
     Path file = backups.resolve("backup.tar");
     shards.backup(BackupWriter.to(file));
 
-    var unused = shards.createFrom(8, Set.of(1L), Backup.open(file), 7);
+    var _ = shards.createFrom(8, Set.of(1L), Backup.open(file), 7);
     await(() -> gauge("shards_with_problems") == 1);
     assertThat(gauge("shards_lost")).isZero();
   }

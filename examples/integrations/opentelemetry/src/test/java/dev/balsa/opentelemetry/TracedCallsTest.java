@@ -23,7 +23,6 @@ import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.SpanKind;
 import io.opentelemetry.api.trace.StatusCode;
 import io.opentelemetry.context.Context;
-import io.opentelemetry.context.Scope;
 import io.opentelemetry.sdk.trace.data.EventData;
 import io.opentelemetry.sdk.trace.data.SpanData;
 import java.net.HttpURLConnection;
@@ -152,7 +151,7 @@ class TracedCallsTest {
   private SpanData traced(Callable<Future<?>> call) throws Exception {
     Span request = openTelemetry.getTracer("shop").spanBuilder("checkout").startSpan();
     Future<?> result;
-    try (Scope unused = request.makeCurrent()) {
+    try (var _ = request.makeCurrent()) {
       result = call.call();
     }
     String parent = request.getSpanContext().getSpanId();
@@ -258,7 +257,7 @@ class TracedCallsTest {
           released.join();
         };
     try {
-      var unused = servers.get(0).group().execute(new Add(1));
+      var _ = servers.get(0).group().execute(new Add(1));
       entered.get();
       return action.call();
     } finally {
@@ -316,7 +315,7 @@ class TracedCallsTest {
       CompletableFuture<Long> first = watch.next();
       // Added before the timeout starts, so that the timeout runs the callback.
       CompletableFuture<Long> second = first.exceptionallyCompose(timeout -> watch.next());
-      var unused = first.orTimeout(1, TimeUnit.MILLISECONDS);
+      var _ = first.orTimeout(1, TimeUnit.MILLISECONDS);
       await(first::isCompletedExceptionally);
 
       client.execute(new Add(1)).get();

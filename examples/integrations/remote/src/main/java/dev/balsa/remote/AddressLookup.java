@@ -105,14 +105,14 @@ final class AddressLookup extends NameResolver.Factory {
     Executor blocking = Objects.requireNonNull(args.getOffloadExecutor());
     executor = blocking;
     return new NameResolver() {
-      /** The server's certificate is verified against this name. */
+      /* The server's certificate is verified against this name. */
       @Override
       public String getServiceAuthority() {
         // gRPC cannot split the port from a name with an underscore.
         return host.contains("_") ? host : NetUtil.toSocketAddressString(host, port);
       }
 
-      /** Only once, because the channel is closed at its first failure. */
+      /* Only once, because the channel is closed at its first failure. */
       @Override
       public void start(Listener2 listener) {
         blocking.execute(() -> resolve(listener, args.getSynchronizationContext()));

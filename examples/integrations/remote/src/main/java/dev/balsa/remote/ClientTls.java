@@ -43,7 +43,7 @@ record ClientTls(Supplier<KeyManager> keys, Supplier<TrustManager> servers) {
           }
         }
       }
-      return found;
+      return Set.copyOf(found);
     } catch (RuntimeException e) {
       return Set.of(); // the next connection reports what is wrong with the manager
     }

@@ -72,8 +72,13 @@ final class ClientWatches {
       return;
     }
     if (calls.size() >= maxCalls) {
-      String why = "the client has maxRequests=%s watches waiting; close some, or raise the limit";
-      call.result.complete(call.failed(Failures.refused("OVERLOADED", why.formatted(maxCalls))));
+
+      call.result.complete(
+          call.failed(
+              Failures.refused(
+                  "OVERLOADED",
+                  "the client has maxRequests=%s watches waiting; close some, or raise the limit"
+                      .formatted(maxCalls))));
       return;
     }
     if (routes.size() > MAX_ROUTES) {
@@ -148,7 +153,7 @@ final class ClientWatches {
     progress.lastFailure = failure;
     unparked.putIfAbsent(call, System.nanoTime());
     int doublings = progress.route.isRedirect(failure) ? 0 : call.retries++;
-    var unused =
+    var _ =
         hosts.loop.schedule(
             () -> attempt(call, /* mayPark= */ false),
             ExponentialBackoff.delay(5, MAX_PAUSE_MILLIS, doublings),

@@ -73,7 +73,7 @@ final class Misreading {
         yield walk(subtype.shape(), known.shape(), written, expected);
       }
       default -> {
-        var unused = BytesToJson.readScalar(written, in);
+        var _ = BytesToJson.readScalar(written, in);
         yield isRetyped(written, expected) ? difference(inWriter, inReader, "") : null;
       }
     };

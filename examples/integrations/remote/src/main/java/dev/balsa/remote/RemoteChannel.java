@@ -49,7 +49,7 @@ final class RemoteChannel<C, R> implements OrderedSession.Channel<C, Indexed<R>>
       RemoteClient<C, R, ?, ?> client, Request.Builder request, EventLoop loop, Duration timeout) {
     long shard = request.getShard();
     CompletableFuture<OrderedSession<C, Indexed<R>>> result = new ClientFuture<>(loop);
-    var unused =
+    var _ =
         client
             .submit(
                 "INVALID",
@@ -170,7 +170,7 @@ final class RemoteChannel<C, R> implements OrderedSession.Channel<C, Indexed<R>>
     var scheduled =
         loop.schedule(() -> {}, pause.toNanos(), TimeUnit.NANOSECONDS)
             .addListener(task -> timer.complete(true));
-    var unused = timer.whenComplete((elapsed, failure) -> scheduled.cancel(false));
+    var _ = timer.whenComplete((elapsed, failure) -> scheduled.cancel(false));
   }
 
   @Override

@@ -112,7 +112,7 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
             ByteString.copyFrom(protocol.queries().describeRecords()),
             ByteString.copyFrom(protocol.answers().describeRecords()));
     this.watches = new ClientWatches(hosts, builder.maxRequests);
-    var unused =
+    var _ =
         hosts.loop.scheduleWithFixedDelay(
             this::expire, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
   }
@@ -443,7 +443,7 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
   /** Runs {@code onEnd} before the future completes. */
   <T> CompletableFuture<T> send(PendingCall call, Function<Response, T> decoder, Runnable onEnd) {
     CompletableFuture<T> future = new ClientFuture<>(hosts.loop);
-    var unused =
+    var _ =
         call.result.thenAccept(
             response -> {
               onEnd.run();
@@ -553,7 +553,7 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
 
   private void closeSessions() {
     watches.close();
-    var unused =
+    var _ =
         CompletableFuture.allOf(
                 shards.values().stream()
                     .map(ShardCalls::close)
@@ -565,7 +565,7 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
   private void disconnect() {
     shards.values().forEach(ShardCalls::abort);
     hosts.close();
-    var unused = hosts.loop.parent().shutdownGracefully(0, 1000, TimeUnit.MILLISECONDS);
+    var _ = hosts.loop.parent().shutdownGracefully(0, 1000, TimeUnit.MILLISECONDS);
   }
 
   /** The settings of a client. For one thread at a time. */

@@ -64,15 +64,14 @@ final class Subscription<A> {
   }
 
   void start() {
-    var unused =
-        future.whenComplete((none, why) -> watch.post(future, () -> fetched.cancel(false)));
+    var _ = future.whenComplete((none, why) -> watch.post(future, () -> fetched.cancel(false)));
     watch.post(future, () -> fetch(/* awaitsChange= */ false));
   }
 
   private void fetch(boolean awaitsChange) {
     if (!future.isDone()) {
       fetched = new CompletableFuture<>();
-      var unused = fetched.whenComplete(this::onFetched);
+      var _ = fetched.whenComplete(this::onFetched);
       lastCall = watch.fetch(fetched, awaitsChange);
     }
   }

@@ -189,7 +189,7 @@ public final class Watch<A> implements AutoCloseable {
       ByteString tag,
       Predicate<? super A> condition) {
     Poll poll = new Poll(future, context, condition);
-    var unused = future.whenComplete((answer, failure) -> Wire.post(loop, poll::cancel));
+    var _ = future.whenComplete((answer, failure) -> Wire.post(loop, poll::cancel));
     poll.ask(tag);
     return poll;
   }
@@ -224,7 +224,7 @@ public final class Watch<A> implements AutoCloseable {
         return;
       }
       call = new PendingCall(next.setWatch(next.getWatch().toBuilder().setSeenTag(tag)));
-      var unused = call.result.thenAccept(this::onResponse);
+      var _ = call.result.thenAccept(this::onResponse);
       calls.start(call);
     }
 

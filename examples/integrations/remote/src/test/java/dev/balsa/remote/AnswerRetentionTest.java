@@ -67,7 +67,7 @@ class AnswerRetentionTest extends RemoteFixture {
     var isBusy = new CompletableFuture<Boolean>();
     var mayGoOn = new CompletableFuture<Boolean>();
     closing(() -> mayGoOn.complete(true));
-    var unused = host.node.readLocally(() -> isBusy.complete(true) && mayGoOn.join());
+    var _ = host.node.readLocally(() -> isBusy.complete(true) && mayGoOn.join());
     isBusy.get();
     var stub = DataGrpc.newBlockingStub(channel(server));
     Request query = Request.newBuilder().setQuery(encoded("total")).build();

@@ -47,7 +47,7 @@ class CallerReportsTest extends RemoteFixture {
     host.machine.onApply = () -> LockSupport.parkNanos(20_000_000);
     var client = client(RemoteClient.builder(host.address).timeout(Duration.ofMinutes(5)));
     for (int i = 0; i < 3_000; i++) {
-      var unused = client.execute(1L);
+      var _ = client.execute(1L);
     }
     List<String> notices =
         awaitValue(() -> HealthAccess.callsOf(host.node).notices(), lines -> !lines.isEmpty());

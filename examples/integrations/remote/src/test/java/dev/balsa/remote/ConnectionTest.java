@@ -39,13 +39,13 @@ class ConnectionTest extends RemoteFixture {
   @AfterEach
   void disconnect() {
     onLoop(hosts::close);
-    var unused = hosts.loop.parent().shutdownGracefully(50, 1000, TimeUnit.MILLISECONDS);
+    var _ = hosts.loop.parent().shutdownGracefully(50, 1000, TimeUnit.MILLISECONDS);
   }
 
   /** Also waits for the flush that the task causes. */
   private void onLoop(Runnable task) {
     for (Runnable step : List.<Runnable>of(task, () -> {})) {
-      var unused = hosts.loop.submit(step).syncUninterruptibly();
+      var _ = hosts.loop.submit(step).syncUninterruptibly();
     }
   }
 

@@ -57,7 +57,7 @@ class DialingTest extends RemoteFixture {
     try {
       assertThat(hosts.loop.submit(dialed).get()).isEqualTo(failing + ", " + later);
     } finally {
-      var unused = hosts.loop.parent().shutdownGracefully();
+      var _ = hosts.loop.parent().shutdownGracefully();
     }
   }
 
@@ -223,7 +223,7 @@ class DialingTest extends RemoteFixture {
     closing(
         () -> {
           hosts.loop.submit(hosts::close).get();
-          var unused = hosts.loop.parent().shutdownGracefully();
+          var _ = hosts.loop.parent().shutdownGracefully();
         });
     return hosts;
   }

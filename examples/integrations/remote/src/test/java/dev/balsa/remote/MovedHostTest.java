@@ -68,7 +68,7 @@ class MovedHostTest extends RemoteFixture {
       assertThat(known.loop.submit(known::problem).get()).contains("has a new address");
     } finally {
       known.loop.submit(known::close).get();
-      var unused = known.loop.parent().shutdownGracefully();
+      var _ = known.loop.parent().shutdownGracefully();
     }
   }
 

@@ -78,7 +78,7 @@ class OtherClusterTest extends RemoteFixture {
     Hosts hosts = new Hosts(List.of(own.address), null, false, true);
     closing(
         () -> {
-          var unused = hosts.loop.parent().shutdownGracefully();
+          var _ = hosts.loop.parent().shutdownGracefully();
         });
     long start = System.nanoTime();
     hosts.identify(7, "own", start + 1);

@@ -115,7 +115,7 @@ class PortOutcomesTest extends RemoteFixture {
             .keyManager(client.toKeyManagerFactory().getKeyManagers())
             .trustManager(server.trustManager())
             .build();
-    var unused = DataGrpc.newBlockingStub(channel(host.server, credentials)).call(add(1).build());
+    var _ = DataGrpc.newBlockingStub(channel(host.server, credentials)).call(add(1).build());
   }
 
   @Test

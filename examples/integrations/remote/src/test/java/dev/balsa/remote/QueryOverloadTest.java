@@ -64,7 +64,7 @@ class QueryOverloadTest extends RemoteFixture {
       abandoned.cancel(false);
     }
     // The port takes a connection's requests in order, so it has seen the cancellation by then.
-    var unused = client.query("later");
+    var _ = client.query("later");
     await(() -> metric(server, "requests_in_flight") == 2);
     mayAnswer.complete(true);
 

@@ -44,7 +44,7 @@ public final class ResumingServer implements AutoCloseable {
   private void serve() {
     while (!listener.isClosed()) {
       try (SSLSocket socket = (SSLSocket) listener.accept()) {
-        socket.setHandshakeApplicationProtocolSelector((unused, offered) -> "h2");
+        socket.setHandshakeApplicationProtocolSelector((_, offered) -> "h2");
         socket.startHandshake();
         sessions.add(socket.getSession().getCreationTime());
         // The client reads its ticket before the end of the stream.

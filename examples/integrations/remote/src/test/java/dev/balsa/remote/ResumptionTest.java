@@ -99,7 +99,7 @@ class ResumptionTest extends RemoteFixture {
         .as("an ordinary client resumes")
         .isEqualTo(server.sessions.take());
 
-    var unused =
+    var _ =
         client(
                 RemoteClient.builder("127.0.0.1:" + server.port())
                     .tls(tls.keyManager(), tls.trustManager()))

@@ -119,7 +119,7 @@ class RunawayQueriesTest extends RemoteFixture {
     cluster.options = it -> it.maxQueryTime(Duration.ofSeconds(hasLimit ? 1 : 0));
     var client = start(PAGES, it -> it.timeout(Duration.ofSeconds(3)));
     CompletableFuture<RaftException> outage = new CompletableFuture<>();
-    var unused = client.watch("endless").follow(Runnable::run, page -> {}, outage::complete);
+    var _ = client.watch("endless").follow(Runnable::run, page -> {}, outage::complete);
     assertThat(outage.get().reasonName()).isEqualTo(hasLimit ? "QUERY_FAILED" : "TIMED_OUT");
     await(() -> running.get() == 0);
     int before = runs.get();

@@ -56,7 +56,7 @@ class StalledLoopTest extends RemoteFixture {
   }
 
   private void blockLoopOf(RaftNode<?> node) throws Exception {
-    var unused = node.takeSnapshot();
+    var _ = node.takeSnapshot();
     blocked.get();
   }
 

@@ -51,7 +51,7 @@ class StuckMemberTest extends RemoteFixture {
     var futures = DataGrpc.newFutureStub(channel);
     var blocking = DataGrpc.newBlockingStub(channel);
     // Holds the calls in the replica, so that they are in flight when the leader is lost.
-    var unused = host.node.readLocally(() -> runs.incrementAndGet() > 0 && mayAnswer.join());
+    var _ = host.node.readLocally(() -> runs.incrementAndGet() > 0 && mayAnswer.join());
     await(() -> runs.get() == 1);
     var watch =
         futures.call(

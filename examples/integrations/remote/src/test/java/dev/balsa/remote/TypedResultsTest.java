@@ -161,7 +161,7 @@ class TypedResultsTest extends RemoteFixture {
   @Test
   void aFollowerLearnsOfAChangedCode() throws Exception {
     var codes = new LinkedBlockingQueue<String>();
-    var unused =
+    var _ =
         client
             .observe(new Reject("at-%s"))
             .follow(Runnable::run, done -> {}, failure -> codes.add(failure.code()));

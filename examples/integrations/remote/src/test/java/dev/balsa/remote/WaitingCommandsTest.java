@@ -171,7 +171,7 @@ class WaitingCommandsTest extends RemoteFixture {
       steady.call(add(1).build()).get();
     }
     for (int i = 0; i < 85; i++) {
-      var unused = steady.call(add(1).build());
+      var _ = steady.call(add(1).build());
       Thread.sleep(20); // paces the load
     }
     await(() -> metric(host.server, "commands") == earlierCommands + 85);

@@ -107,7 +107,7 @@ class WatchTest extends RemoteFixture {
   void theManualsExampleWaitsForAThreshold() throws Exception {
     var client = client(single(builder -> builder).address);
     client.propose(2L).get();
-    var unused = client.propose(3L);
+    var _ = client.propose(3L);
     Watch<Long> watch = client.watch("total");
     long current = watch.next().get();
     long large = watch.until(total -> total >= 5).orTimeout(1, TimeUnit.MINUTES).get();

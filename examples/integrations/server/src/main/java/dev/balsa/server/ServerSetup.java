@@ -31,9 +31,9 @@ final class ServerSetup<S> {
   }
 
   final List<Consumer<RemoteServer.Builder>> remoteChanges = new ArrayList<>();
-  Consumer<NettyTransport.Builder> transportChanges = unused -> {};
-  Consumer<RaftHostBuilder> hostChanges = unused -> {};
-  Consumer<S> onStart = unused -> {};
+  Consumer<NettyTransport.Builder> transportChanges = _ -> {};
+  Consumer<RaftHostBuilder> hostChanges = _ -> {};
+  Consumer<S> onStart = _ -> {};
   private final Map<String, Object> defaults = new LinkedHashMap<>();
   private final Service<S> service;
 

@@ -119,7 +119,7 @@ public final class ShardedServer<C, R, M extends TypedMachine<C, R>> implements 
     private final LongFunction<M> machines;
     private final Function<Shards<C, R, M>, RemoteServer.Builder> port;
     private final ServerSetup<ShardedServer<C, R, M>> setup = new ServerSetup<>(this::startOn);
-    private Consumer<Shards.Builder<C, R, M>> shardsChanges = unused -> {};
+    private Consumer<Shards.Builder<C, R, M>> shardsChanges = _ -> {};
 
     Builder(
         Codec<C> commands,

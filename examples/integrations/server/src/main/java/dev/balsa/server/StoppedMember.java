@@ -183,7 +183,7 @@ public final class StoppedMember {
         !found.isEmpty(),
         "backup",
         backup + " and its subdirectories hold no *.tar, *.gz or *.tgz; name the file");
-    return found;
+    return List.copyOf(found);
   }
 
   /** The inputs may be the only copy of the lost data. */

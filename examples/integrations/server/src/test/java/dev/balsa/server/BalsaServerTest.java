@@ -260,7 +260,7 @@ class BalsaServerTest extends Servers {
   @Test
   void aHaltedGroupStaysLiveSoThatItsEntryCanBeSkipped() throws Exception {
     var server = startReady();
-    var unused = server.group().propose(Total.HALTS_GROUP);
+    var _ = server.group().propose(Total.HALTS_GROUP);
     await(() -> server.group().node().haltedEntry().isPresent());
     assertThat(http(server, "/readyz").getResponseCode()).isEqualTo(503);
     assertThat(http(server, "/livez").getResponseCode()).isEqualTo(200);
@@ -270,7 +270,7 @@ class BalsaServerTest extends Servers {
   @Test
   void aFailedHostIsNotLive() throws Exception {
     var server = startReady();
-    var unused = server.group().propose(Total.ENDS_HOST);
+    var _ = server.group().propose(Total.ENDS_HOST);
     assertThatThrownBy(server.terminated()::get).hasStackTraceContaining("injected");
     assertThat(http(server, "/livez").getResponseCode()).isEqualTo(503);
   }

@@ -78,7 +78,7 @@ class HealthSignalsTest extends Servers {
     var blocked = servers.get(1);
     var node = blocked.group().node();
     try {
-      var unused =
+      var _ =
           node.readLocally(
               () -> node.after(Duration.ofMillis(100)).thenRun(released::join).isDone());
       await(() -> node.condition().has(Limit.APPLY_BEHIND));

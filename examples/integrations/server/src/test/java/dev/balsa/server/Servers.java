@@ -54,7 +54,7 @@ abstract class Servers {
   BalsaServer<Long, Long, Total> startReady(String... arguments) throws Exception {
     var server = start(arguments);
     // Has no effect without peer TLS, or on a directory that has run.
-    var unused = server.group().node().found(DEADLINE);
+    var _ = server.group().node().found(DEADLINE);
     awaitSettled(List.of(server.group().node()));
     await(server::isReady);
     return server;

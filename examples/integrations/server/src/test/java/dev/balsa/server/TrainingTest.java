@@ -94,7 +94,7 @@ class TrainingTest extends Servers {
             return 0L;
           }
         };
-    var builder = BalsaServer.of(Rejecting.PROTOCOL, machine, (unused, query) -> query);
+    var builder = BalsaServer.of(Rejecting.PROTOCOL, machine, (rejecting, query) -> query);
 
     int code = ServerProcess.run(builder, new String[] {"train", directory.toString(), "0"});
     assertThat(real).isEmpty();

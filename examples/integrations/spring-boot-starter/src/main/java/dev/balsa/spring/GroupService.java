@@ -33,7 +33,7 @@ public final class GroupService<C, R> {
       Function<RaftNode<Applied<R>>, TypedClient<C, R>> client,
       TypedMachine<C, R> machine,
       Function<RaftNode<Applied<R>>, RemoteServer.Builder> server) {
-    var unused = machine.machineControl(); // refuses a proxy before any file is created
+    var _ = machine.machineControl(); // refuses a proxy before any file is created
     this.client = client;
     this.machine = machine;
     this.server = server;

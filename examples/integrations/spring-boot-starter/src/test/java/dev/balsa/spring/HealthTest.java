@@ -148,7 +148,7 @@ class HealthTest extends Applications {
     await(() -> node.status().membership().featureLevel() >= 3);
     @SuppressWarnings("unchecked")
     TypedClient<Long, Long> client = context.getBean(TypedClient.class);
-    var unused = client.propose(POISON);
+    var _ = client.propose(POISON);
 
     await(() -> node.haltedEntry().isPresent());
     HostHealth.Report report = context.getBean(HostHealth.class).report();
@@ -170,7 +170,7 @@ class HealthTest extends Applications {
 
     @SuppressWarnings("unchecked")
     TypedClient<Long, Long> client = context.getBean(TypedClient.class);
-    var unused = client.propose(FATAL);
+    var _ = client.propose(FATAL);
 
     await(
         () ->
@@ -193,7 +193,7 @@ class HealthTest extends Applications {
             Duration.ZERO,
             Duration.ZERO);
     try {
-      var unused = shards.catalog().takeSnapshot();
+      var _ = shards.catalog().takeSnapshot();
       await(() -> availability.getLivenessState() == LivenessState.BROKEN);
       assertThat(isReady(context)).isFalse();
       assertThat(withoutOption.isBroken()).isFalse();
@@ -211,7 +211,7 @@ class HealthTest extends Applications {
     await(() -> isReady(context));
     Shards<Long, Long, Total> shards = context.getBean(User.class).shards();
     shards.create(7, Set.of(1L)).get();
-    var unused = shards.client(7).propose(POISON);
+    var _ = shards.client(7).propose(POISON);
 
     HostHealth health = context.getBean(HostHealth.class);
     await(() -> health.report().state() == HostHealth.State.DOWN);

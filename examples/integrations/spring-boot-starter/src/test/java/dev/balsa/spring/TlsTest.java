@@ -64,14 +64,12 @@ class TlsTest extends Applications {
         .buildIssuedBy(ca);
   }
 
-  /** The PEM bundles "peers", "clients" and "trustless", and more properties. */
   /** With peer TLS, a cluster waits for the order. */
   @Override
   ConfigurableApplicationContext start(Class<?> source, String... properties) throws IOException {
     ConfigurableApplicationContext started = super.start(source, properties);
     RaftHost host = started.getBean(RaftHost.class);
-    var unused =
-        host.find(Shards.CATALOG_GROUP).or(() -> host.find(1)).orElseThrow().found(DEADLINE);
+    var _ = host.find(Shards.CATALOG_GROUP).or(() -> host.find(1)).orElseThrow().found(DEADLINE);
     return started;
   }
 

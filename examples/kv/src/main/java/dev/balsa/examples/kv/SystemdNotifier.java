@@ -64,7 +64,7 @@ final class SystemdNotifier {
       try (TemporaryDirectory unpacked =
           TemporaryDirectory.create(dataDirectory, /* isForCode= */ true)) {
         System.setProperty(JNA_DIRECTORY, unpacked.path().toString());
-        var unused = NativeLibrary.getProcess();
+        var _ = NativeLibrary.getProcess();
       } finally {
         System.clearProperty(JNA_DIRECTORY);
       }

@@ -31,36 +31,38 @@ final class HttpError extends RuntimeException {
   /** The error for what one of the library's futures failed with. */
   static HttpError of(Throwable failure) {
     String message = String.valueOf(failure.getMessage());
-    if (failure instanceof RefusedException) {
-      return new HttpError(
-          503, "this attempt was not applied; repeat the same request at any member: " + message);
-    } else if (failure instanceof OutcomeUnknownException) {
-      return new HttpError(504, "may have been applied; repeat the same request: " + message);
-    } else if (failure instanceof TimeoutException) {
-      return new HttpError(
-          504,
-          "not finished after "
-              + Calls.WAIT_SECONDS
-              + " s; repeat the same request, or see GET /shards/ID/placement");
-    } else if (failure instanceof ShardException refused) {
-      return switch (refused.reason()) {
-        case UNKNOWN_SHARD -> new HttpError(404, message);
-        case UNKNOWN_HOST -> new HttpError(404, message.replace("addHost", "PUT /members/ID"));
-        case DELETED -> new HttpError(410, message);
-        case INVALID, CANCELLED -> new HttpError(409, message);
-        default -> new HttpError(503, message);
-      };
-    } else if (failure instanceof RejectedException rejected) {
-      return switch (rejected.reason()) {
-        case INVALID_COMMAND -> new HttpError(400, message);
-        case COMMAND_MISMATCH ->
-            new HttpError(
-                422,
-                "this Idempotency-Key belongs to another request, which has run; repeat that one unchanged, and use a new key only for a new request");
-        case LIMIT_REACHED -> new HttpError(429, message);
-        default -> new HttpError(500, message);
-      };
-    }
-    return new HttpError(500, failure.toString());
+    return switch (failure) {
+      case RefusedException _ ->
+          new HttpError(
+              503,
+              "this attempt was not applied; repeat the same request at any member: " + message);
+      case OutcomeUnknownException _ ->
+          new HttpError(504, "may have been applied; repeat the same request: " + message);
+      case TimeoutException _ ->
+          new HttpError(
+              504,
+              "not finished after "
+                  + Calls.WAIT_SECONDS
+                  + " s; repeat the same request, or see GET /shards/ID/placement");
+      case ShardException refused ->
+          switch (refused.reason()) {
+            case UNKNOWN_SHARD -> new HttpError(404, message);
+            case UNKNOWN_HOST -> new HttpError(404, message.replace("addHost", "PUT /members/ID"));
+            case DELETED -> new HttpError(410, message);
+            case INVALID, CANCELLED -> new HttpError(409, message);
+            default -> new HttpError(503, message);
+          };
+      case RejectedException rejected ->
+          switch (rejected.reason()) {
+            case INVALID_COMMAND -> new HttpError(400, message);
+            case COMMAND_MISMATCH ->
+                new HttpError(
+                    422,
+                    "this Idempotency-Key belongs to another request, which has run; repeat that one unchanged, and use a new key only for a new request");
+            case LIMIT_REACHED -> new HttpError(429, message);
+            default -> new HttpError(500, message);
+          };
+      default -> new HttpError(500, failure.toString());
+    };
   }
 }

@@ -82,8 +82,7 @@ class Ledger implements AutoCloseable {
     RaftNode<Applied<Result>> node = replica.node();
     Shard shard = new Shard(node, replica.machine(), RETRY_TIME, interestEvery);
     running.put(node.group(), shard);
-    var unused =
-        node.terminated().whenComplete((done, failure) -> running.remove(node.group(), shard));
+    var _ = node.terminated().whenComplete((done, failure) -> running.remove(node.group(), shard));
     shard.onLeaderReady(node.readyTerm()); // the listener may have been called already
   }
 

@@ -32,7 +32,7 @@ final class MigratingLedger extends Ledger {
         httpAddress,
         interestEvery,
         id -> {
-          var unused = migration.release(id);
+          var _ = migration.release(id);
           return new Accounts();
         });
     this.migration = migration;

@@ -110,7 +110,7 @@ final class Migration implements AutoCloseable {
   }
 
   private static void logFailure(long id, CompletableFuture<?> step) {
-    var unused =
+    var _ =
         step.whenComplete(
             (done, failure) -> {
               if (failure != null) {

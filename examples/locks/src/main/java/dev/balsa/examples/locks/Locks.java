@@ -36,14 +36,14 @@ class Locks extends TypedStateMachine<Locks.Command, Long, Locks.State> implemen
 
   @Override
   protected Long apply(Command command, long index) {
-    if (command instanceof Acquire acquire) {
-      return acquire(acquire, index);
-    }
-    if (command instanceof Renew renew) {
-      return renew(renew.owner());
-    }
-    Ticket released = tickets.remove(((Release) command).owner());
-    return released == null ? 0 : released.token();
+    return switch (command) {
+      case Acquire acquire -> acquire(acquire, index);
+      case Renew renew -> renew(renew.owner());
+      case Release release -> {
+        Ticket released = tickets.remove(release.owner());
+        yield released == null ? 0L : released.token();
+      }
+    };
   }
 
   private long acquire(Acquire request, long token) {

@@ -23,15 +23,6 @@ class DeploymentPageTest {
   private static final Path PAGE = Path.of("../../docs/4-operate/deployment.md");
 
   /** For curl, which may be missing, and for the member that runs when the reader gets there. */
-  private static final String STAND_INS =
-      """
-      curl() {
-        until (exec 3<>/dev/tcp/%s; printf 'GET /readyz HTTP/1.0\\r\\n\\r\\n' >&3; grep -q ' 200 ' <&3)
-        do kill -0 ${pid[1]} || return; sleep 0.5; done 2>/dev/null
-      }
-      sleep 600 & pid[1]=$!
-      """;
-
   @TempDir Path directory;
 
   @Test
@@ -51,7 +42,15 @@ class DeploymentPageTest {
             .replace("127.0.0.1:710$1", peer)
             .replace("127.0.0.1:720$1", FreePorts.address())
             .replace("127.0.0.1:740$1", management);
-    String standIns = STAND_INS.formatted(management.replace(':', '/'));
+    String standIns =
+        """
+      curl() {
+        until (exec 3<>/dev/tcp/%s; printf 'GET /readyz HTTP/1.0\\r\\n\\r\\n' >&3; grep -q ' 200 ' <&3)
+        do kill -0 ${pid[1]} || return; sleep 0.5; done 2>/dev/null
+      }
+      sleep 600 & pid[1]=$!
+      """
+            .formatted(management.replace(':', '/'));
 
     String output = run(functions + standIns + firstBlockUnder("Start faster") + "stop_member 1\n");
 

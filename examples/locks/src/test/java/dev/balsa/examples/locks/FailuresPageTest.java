@@ -52,7 +52,7 @@ class FailuresPageTest {
     try (var server = LoneMember.start(BalsaServer.of(new FaultyLocks()), directory)) {
       var locks = server.group();
       long token = locks.propose(new Acquire("zoe", "printer", 3600)).get().value();
-      var unused = locks.propose(new Release("eve"));
+      var _ = locks.propose(new Release("eve"));
       await(() -> locks.node().haltedEntry().isPresent());
 
       HaltedEntry entry = locks.node().haltedEntry().orElseThrow();

@@ -87,7 +87,7 @@ class AdminSqlTest {
       // One burst, so that the failing command shares its transaction with earlier ones.
       for (int i = 0; i <= 200; i++) {
         var visit = new Visits.Visit(i < 200 ? "user" + i : "poison", Duration.ofDays(1));
-        var unused = server.group().execute(visit);
+        var _ = server.group().execute(visit);
       }
       await("the group halts", () -> server.group().node().haltedEntry().isPresent());
 

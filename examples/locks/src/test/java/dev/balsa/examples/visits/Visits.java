@@ -32,11 +32,13 @@ class Visits extends JdbcMachine<Visits.Command, Long> implements Timed {
 
   @Override
   protected Long apply(Command command, long index) {
-    if (command instanceof Visit visit) {
-      return count(visit);
-    }
-    update("DELETE FROM users WHERE name = ?", ((Forget) command).user());
-    return 0L;
+    return switch (command) {
+      case Visit visit -> count(visit);
+      case Forget forget -> {
+        update("DELETE FROM users WHERE name = ?", forget.user());
+        yield 0L;
+      }
+    };
   }
 
   long count(Visit visit) {

@@ -94,8 +94,10 @@ record HttpApi(EventLoop loop, Transport transport) implements HttpHandler {
     byte[] value = exchange.getRequestBody().readNBytes(limit);
     long excess = exchange.getRequestBody().transferTo(OutputStream.nullOutputStream());
     if (excess > 0) {
-      String text = "the value has %s bytes, and a message carries %s; split the value";
-      throw new IllegalArgumentException(text.formatted(limit + excess, limit));
+
+      throw new IllegalArgumentException(
+          "the value has %s bytes, and a message carries %s; split the value"
+              .formatted(limit + excess, limit));
     }
     try {
       return UTF_8.newDecoder().decode(ByteBuffer.wrap(value)).toString();

@@ -47,9 +47,12 @@ final class Requests {
   void write(byte[] command, CompletableFuture<Reply> reply) {
     // The leader checks this too, but the transport would drop a forwarded command on the way.
     if (command.length > config.maxCommandBytes()) {
-      String text = "the command has %s bytes, and the limit is %s; split the value";
+
       reply.complete(
-          new Reply(Outcome.INVALID, text.formatted(command.length, config.maxCommandBytes())));
+          new Reply(
+              Outcome.INVALID,
+              "the command has %s bytes, and the limit is %s; split the value"
+                  .formatted(command.length, config.maxCommandBytes())));
       return;
     }
     ProposeResult result = raft.propose(List.of(command));

@@ -135,7 +135,7 @@ class PowerCutTest {
       Input<String> input,
       CompletableFuture<Reply> reply,
       Function<Reply, Output<String>> output) {
-    var recorder = registers.computeIfAbsent(key, unused -> new Recorder<>());
+    var recorder = registers.computeIfAbsent(key, _ -> new Recorder<>());
     var call = recorder.call(cluster.now, cluster.now, input);
     reply.thenAccept(
         done -> {

@@ -22,7 +22,7 @@ class RemovedPeerTest {
     assertThat(leader.dialed).as("down, but a member").contains(removed);
 
     cluster.isolated = 0;
-    var unused = leader.replica.raft.proposeMembership(MembershipChange.none().remove(removed));
+    var _ = leader.replica.raft.proposeMembership(MembershipChange.none().remove(removed));
     settle();
     assertThat(leader.dialed).as("removed, but running").contains(removed);
 

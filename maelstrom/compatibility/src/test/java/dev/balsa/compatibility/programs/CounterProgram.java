@@ -91,7 +91,7 @@ public final class CounterProgram implements StateMachine<Long> {
       }
       case "submit" -> {
         long amount = Long.parseLong(words[2]);
-        var unused = node.propose(ByteBuffer.allocate(Long.BYTES).putLong(amount).array());
+        var _ = node.propose(ByteBuffer.allocate(Long.BYTES).putLong(amount).array());
         yield "ok";
       }
       default -> throw new IllegalArgumentException("unknown request " + words[0]);

@@ -177,7 +177,7 @@ public final class ServiceProgram {
                   SessionLimits.DEFAULT.withMaxSessions(Integer.parseInt(words[2]))));
       case "add-zero" -> ok(client.propose(Amount.of(0)));
       case "submit" -> {
-        var unused = client.propose(Amount.of(number(words, 2)));
+        var _ = client.propose(Amount.of(number(words, 2)));
         yield "ok";
       }
       case "add-once" -> receipt(client.proposeOnce(words[2], Amount.of(1)));

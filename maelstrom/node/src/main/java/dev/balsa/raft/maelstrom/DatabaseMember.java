@@ -78,7 +78,7 @@ final class DatabaseMember extends Member {
         isReadOnly
             ? raft.read(() -> database.answer(request))
             : raft.propose(Database.command(request));
-    var unused =
+    var _ =
         answer.whenComplete(
             (body, failure) -> {
               // A read without a key cannot be answered until a write reveals the workload. The

@@ -58,7 +58,7 @@ final class TypedMember<C, R, M extends TypedMachine<C, R>> extends Member {
   void raiseVersion(int version) {
     var node = group.node();
     if (node.applicationVersion() < version && !terminated().isDone()) {
-      var unused =
+      var _ =
           node.raiseApplicationVersion(version)
               .whenCompleteAsync((done, failure) -> raiseVersion(version), NEXT_RAISE);
     }
@@ -70,7 +70,7 @@ final class TypedMember<C, R, M extends TypedMachine<C, R>> extends Member {
     if (handler == null) {
       return false;
     }
-    var unused = handler.handle(this, message).thenAccept(body -> lines.send(message.answer(body)));
+    var _ = handler.handle(this, message).thenAccept(body -> lines.send(message.answer(body)));
     return true;
   }
 

@@ -49,7 +49,7 @@ final class FailedSeed {
       }
       List<String> faults = Timeline.faultsOf(original.result);
       if (!faults.isEmpty() && !failsWith(List.of())) {
-        var unused = new Minimizer<>(this::failsWith).minimize(faults);
+        var _ = new Minimizer<>(this::failsWith).minimize(faults);
       }
       return describe();
     } catch (RuntimeException e) {

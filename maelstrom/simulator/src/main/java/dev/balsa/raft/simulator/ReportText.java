@@ -147,6 +147,7 @@ final class ReportText {
     }
   }
 
+  @SuppressWarnings("AnnotateFormatMethod") // the module has no such annotation
   private void add(String format, Object... arguments) {
     lines.add(String.format(Locale.ROOT, format, arguments));
   }

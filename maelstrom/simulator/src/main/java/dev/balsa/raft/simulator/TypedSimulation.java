@@ -188,6 +188,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
     return (random, earlier, context) -> written.apply(new Chance(random, earlier));
   }
 
+  @SuppressWarnings("ReferenceEquality") // each replica needs an instance of its own
   private static int versionOf(Supplier<? extends TypedMachine<?, ?>> machines) {
     TypedMachine<?, ?> one = Objects.requireNonNull(machines.get(), "the supplier returned null");
     TypedMachine<?, ?> other = machines.get();
@@ -646,7 +647,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
   /** A seed that runs alone must draw the same commands as it does after the search. */
   private Workflows learn() {
     if (learned == null && derivesCommands) {
-      var unused = newSearch(new OutcomeCounts()).run(settings.firstSeed());
+      var _ = newSearch(new OutcomeCounts()).run(settings.firstSeed());
     }
     return Objects.requireNonNullElseGet(learned, Workflows::new);
   }

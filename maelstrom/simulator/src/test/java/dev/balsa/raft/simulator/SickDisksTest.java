@@ -10,9 +10,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * The disks of a minority come to hold something else than what was written. Their members stop,
- * say why, and are replaced; what was acknowledged stays.
+ * say why, and are replaced; what was acknowledged stays. Repair is off.
  */
-/** What members do with repair off. */
 @Tag("slow")
 class SickDisksTest {
   private static SimulationReport run(String profile, int seeds) {

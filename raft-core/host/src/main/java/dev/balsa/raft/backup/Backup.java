@@ -193,7 +193,7 @@ public final class Backup implements AutoCloseable {
 
   /** Writes a backup of one of its groups alone. Does not close {@code out}. */
   public void extract(long group, OutputStream out) throws IOException {
-    var unused = part(group);
+    var _ = part(group);
     try (BackupWriter writer = BackupWriter.to(out)) {
       read(part -> part.group() == group ? writer.begin(part) : FileSink.NONE);
       writer.end();

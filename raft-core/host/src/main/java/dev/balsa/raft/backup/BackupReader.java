@@ -194,7 +194,7 @@ final class BackupReader {
     /** Reads the rest of the file, and returns its SHA-256. */
     byte[] sha256() throws IOException {
       while (left > 0) {
-        var unused = read(buffer, 0, buffer.length);
+        var _ = read(buffer, 0, buffer.length);
       }
       if (sha256 == null) {
         sha256 = checksum.finish(header.name());

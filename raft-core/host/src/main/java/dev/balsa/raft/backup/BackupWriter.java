@@ -109,7 +109,7 @@ public final class BackupWriter implements Closeable {
    */
   public void add(InputStream backup) throws IOException {
     requireUsable();
-    var unused = new BackupReader(backup).read(this::begin);
+    var _ = new BackupReader(backup).read(this::begin);
     isUsable = true;
   }
 

@@ -48,7 +48,7 @@ public interface GroupImage extends Closeable {
     try {
       return capture.get();
     } catch (InterruptedException e) {
-      var unused =
+      var _ =
           capture.thenAccept(
               image -> {
                 try {

@@ -32,7 +32,7 @@ final class Gzip extends InputStream {
     source =
         new PushbackInputStream(
             new FilterInputStream(in) {
-              /**
+              /*
                * A FIFO throws here, and after 0 GZIPInputStream would drop a further gzip member.
                */
               @Override

@@ -170,7 +170,7 @@ public final class CallTrace {
   }
 
   private void endAfter(CompletableFuture<?> call) {
-    var unused =
+    var _ =
         call.handle(
             (result, failure) -> {
               if (failure == null) {
@@ -222,7 +222,7 @@ public final class CallTrace {
   /** As the two methods above, for an attempt on a member. */
   public void onAttempt(String member, CompletableFuture<?> attempt) {
     onAttempt(member);
-    var unused =
+    var _ =
         attempt.handle(
             (result, failure) -> {
               if (failure != null) {

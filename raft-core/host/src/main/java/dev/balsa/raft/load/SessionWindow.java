@@ -202,7 +202,7 @@ public final class SessionWindow<T> {
     while (isShedding(now) && isTooLong(now)) {
       shed.add(waiting.removeLast());
     }
-    return shed;
+    return List.copyOf(shed);
   }
 
   private boolean isShedding(long now) {

@@ -100,7 +100,7 @@ public final class RaftHostBuilder {
    * @throws IllegalArgumentException if a setting is missing or invalid
    */
   public RaftHostBuilder restore(Backup backup) throws IOException {
-    var unused = restore(backup, RestoreOptions.DEFAULTS);
+    var _ = restore(backup, RestoreOptions.DEFAULTS);
     return this;
   }
 
@@ -123,7 +123,7 @@ public final class RaftHostBuilder {
 
   /** As {@link #restore(Backup)}, for groups that are not on every founder. */
   public RaftHostBuilder restore(Backup backup, RestoreLayout layout) throws IOException {
-    var unused = restore(backup, layout, RestoreOptions.DEFAULTS);
+    var _ = restore(backup, layout, RestoreOptions.DEFAULTS);
     return this;
   }
 

@@ -28,13 +28,15 @@ public record BuildMisfit(int version, ReleaseId stored, @Nullable ReleaseId own
    * @param accept the value of node.accept-release that lets the build start; empty if none does
    */
   public String refusal(String who, String accept) {
-    String override =
-        " Only if the others already run this build, the group has halted or the deployed jar is lost, start this build once with --node.accept-release=%s. Then run 'balsa-admin check'.";
+
     return "%s. Start the jar that the other members run. To deploy new code, run 'balsa-admin keep-release %s DEPLOYED_JAR' in the project, and build again.%s%s This member's data is kept (see docs/4-operate/runbook.md#wrong-build)"
         .formatted(
             finding(who),
             version,
             own == null ? "" : own.adviceOnLibraries(stored),
-            accept.isEmpty() ? "" : override.formatted(accept));
+            accept.isEmpty()
+                ? ""
+                : " Only if the others already run this build, the group has halted or the deployed jar is lost, start this build once with --node.accept-release=%s. Then run 'balsa-admin check'."
+                    .formatted(accept));
   }
 }

@@ -88,7 +88,7 @@ public final class TemporaryDirectory implements AutoCloseable {
 
   private void claim(boolean isForCode) throws IOException {
     try {
-      var unused = lock.lock();
+      var _ = lock.lock();
       lock.write(ByteBuffer.allocate(1)); // an empty file is one that is about to be locked
       Path probe = path.resolve(LOCK);
       if (isForCode && !(probe.toFile().setExecutable(true) && Files.isExecutable(probe))) {

@@ -52,6 +52,7 @@ public abstract class LogEngineContract {
 
   protected LogEngine engine;
 
+  @SuppressWarnings("this-escape") // it only stores the reference
   private final CrashRestart crashRestart = new CrashRestart(this);
 
   /** A new engine that knows no group. */

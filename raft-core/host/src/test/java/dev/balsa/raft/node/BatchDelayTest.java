@@ -111,7 +111,7 @@ class BatchDelayTest {
   @Test
   void commandsProposedInResponseJoinTheNextRound() {
     sent(ROUND);
-    var unused = results.get(4L).get(1).thenRun(() -> propose(4, "again"));
+    var _ = results.get(4L).get(1).thenRun(() -> propose(4, "again"));
     assertThat(sent(5)).isZero();
 
     assertThat(nextSent()).isEqualTo(2);

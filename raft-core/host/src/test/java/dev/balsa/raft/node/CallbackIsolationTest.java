@@ -71,7 +71,7 @@ class CallbackIsolationTest {
       for (int i = 0; i < 300; i++) {
         CompletableFuture<Boolean> command = node.propose(new byte[1]);
         seen.add(command);
-        var unused = command.thenRun(interrupt);
+        var _ = command.thenRun(interrupt);
         seen.add(
             node.read(
                 () -> {
@@ -125,7 +125,7 @@ class CallbackIsolationTest {
                   System.out.println(
                       "ended by " + node.terminated().handle((none, cause) -> cause).join());
                 }));
-    var unused =
+    var _ =
         node.read(
             () -> {
               System.exit(7);

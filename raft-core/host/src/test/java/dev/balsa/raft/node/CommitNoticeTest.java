@@ -68,7 +68,7 @@ class CommitNoticeTest {
     leader.turn();
     cluster.network.deliverAll();
     cluster.all().forEach(TestMember::turn);
-    var unused = proposeInTurn(leader, 1);
+    var _ = proposeInTurn(leader, 1);
     leader.turn();
     cluster.settle();
 
@@ -96,7 +96,7 @@ class CommitNoticeTest {
     cluster.settle();
     assertThat(forwarded).isCompletedWithValue(3);
 
-    var unused = proposeInTurn(leader, 1);
+    var _ = proposeInTurn(leader, 1);
     cluster.settle();
     CompletableFuture<Long> read = follower.node().readIndex();
     cluster.settle();
@@ -106,7 +106,7 @@ class CommitNoticeTest {
   @Test
   void aStuckStateMachineDelaysFollowersUntilTheNextHeartbeatAtMost() {
     leader.held.add("apply");
-    var unused = proposeInTurn(leader, 1);
+    var _ = proposeInTurn(leader, 1);
     cluster.settle();
     cluster.tick(1);
     assertThat(cluster.other(leader).status().appliedIndex())

@@ -24,7 +24,7 @@ class DiskBehindTest {
   }
 
   private void write() {
-    var unused = cluster.leader().node().propose(Tally.command("a"));
+    var _ = cluster.leader().node().propose(Tally.command("a"));
     cluster.tick(2);
   }
 

@@ -77,7 +77,7 @@ class ElectionPacingTest {
     cluster.start(2);
     // The groups that have the slots cannot elect.
     for (long id = 1; id < 200; id++) {
-      CompletableFuture<?> unused = cluster.member(2).host.stopGroup(id);
+      var _ = cluster.member(2).host.stopGroup(id);
     }
     CompletableFuture<Integer> result = cluster.member(2).nodes.get(200L).propose(new byte[1]);
     cluster.tick(15);
@@ -105,7 +105,7 @@ class ElectionPacingTest {
     assertThat(queued.isElectionOverdue()).isTrue();
     assertThat(queued.isLeaderless()).isFalse();
 
-    var unused = queued.propose(new byte[1]);
+    var _ = queued.propose(new byte[1]);
     cluster.tick(45);
     assertThat(queued.isLeaderless()).isFalse();
     cluster.tick(10);
@@ -118,7 +118,7 @@ class ElectionPacingTest {
     cluster.foundByMajority();
     cluster.crash(3);
     for (long id = 1; id < 200; id++) {
-      CompletableFuture<?> unused = cluster.member(2).host.stopGroup(id);
+      var _ = cluster.member(2).host.stopGroup(id);
     }
     cluster.crash(1);
     cluster.settle();

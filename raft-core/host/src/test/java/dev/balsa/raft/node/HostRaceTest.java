@@ -42,7 +42,7 @@ class HostRaceTest {
 
   private void preemptLogInWrite(TestCluster cluster, TestMember follower) throws Exception {
     follower.held.add("log");
-    var unused = cluster.leader().node().propose(Tally.command("b"));
+    var _ = cluster.leader().node().propose(Tally.command("b"));
     cluster.settle();
     follower.disk.beforeWrite(preemption::point);
     preemption.runToPoint(() -> follower.turn("log"));
@@ -150,7 +150,7 @@ class HostRaceTest {
     cluster.tickUntilDone(cluster.leader().node().propose(Tally.command("a")));
     TestMember member = cluster.leader();
     member.held.add("snapshot");
-    var unused = member.node().takeSnapshot();
+    var _ = member.node().takeSnapshot();
     cluster.settle();
     member.machine().beforeWrite = preemption::point;
     preemption.runToPoint(() -> member.turn("snapshot"));
@@ -170,7 +170,7 @@ class HostRaceTest {
     TestCluster cluster = settled(TestCluster.ofThree());
     TestMember next = cluster.follower();
     next.held.add("apply");
-    var unused = cluster.leader().node().transferLeadership(next.id);
+    var _ = cluster.leader().node().transferLeadership(next.id);
     cluster.tick(2);
     next.leaderEvents.clear();
     next.onReady = term -> preemption.point();

@@ -131,7 +131,7 @@ class IterationCostTest {
                   method.getName().equals("hasWork") ? true : method.invoke(part, arguments));
     }
 
-    var unused = proposeInTurn(leader, 1);
+    var _ = proposeInTurn(leader, 1);
     cluster.settle();
 
     assertThat(leader.node().state()).isEqualTo(NodeState.FAILED);

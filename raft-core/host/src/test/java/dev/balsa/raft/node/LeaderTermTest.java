@@ -136,7 +136,7 @@ class LeaderTermTest {
             deliver.run();
           }
         });
-    var unused = leader.node().changeMembership(MembershipChange.none().remove(leader.id));
+    var _ = leader.node().changeMembership(MembershipChange.none().remove(leader.id));
     cluster.tickUntil(() -> leader.node().readyTerm() == 0);
     assertReadyThenLost();
   }

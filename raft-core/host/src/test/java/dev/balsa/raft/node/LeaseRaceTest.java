@@ -106,7 +106,7 @@ class LeaseRaceTest {
   void theLeaseIsWithdrawnBeforeTheOldLeaderAnswersInTheNewTerm() throws Exception {
     TestMember next = cluster.follower();
     leader.held.add("loop");
-    var unused = leader.node().transferLeadership(next.id);
+    var _ = leader.node().transferLeadership(next.id);
     leader.turn("loop");
     cluster.settle();
     assertThat(next.leads(1)).isTrue();

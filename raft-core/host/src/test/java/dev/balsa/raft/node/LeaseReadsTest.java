@@ -187,7 +187,7 @@ class LeaseReadsTest {
     leader.node().setLeaseReads(LeaseReads.ofMillis(5_000));
     cluster.settle();
     TestMember follower = cluster.follower();
-    var unused =
+    var _ =
         SleepingCluster.hold(
             cluster,
             message -> message instanceof AppendEntriesResponse && message.to() == leader.id);

@@ -63,14 +63,14 @@ class PriorityTransferTest {
     change(MembershipChange.none().setPriority(preferred.id, 1));
     for (int i = 0; i < 100; i++) {
       if (i >= 50) {
-        var unused = leader.node().propose(Tally.command("c" + i));
+        var _ = leader.node().propose(Tally.command("c" + i));
       }
       cluster.tick(1);
       assertThat(leader.status().transferee()).isZero();
     }
     preferred.held.clear();
     for (int i = 0; i < 20; i++) {
-      var unused = third.node().propose(Tally.command("d" + i));
+      var _ = third.node().propose(Tally.command("d" + i));
       cluster.tick(1);
     }
     assertThat(cluster.leader()).isSameAs(preferred);

@@ -85,7 +85,7 @@ class RandomRepairTest {
       case 6 -> cluster.member(1).disk.snapshots().corruptAll();
       case 7, 8 -> corruptAnEntry(random, member);
       default -> {
-        CompletableFuture<?> unused =
+        CompletableFuture<?> _ =
             member.node().propose(Tally.command(command)).thenRun(() -> acknowledged.add(command));
       }
     }

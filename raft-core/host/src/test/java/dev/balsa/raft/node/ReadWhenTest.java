@@ -175,7 +175,7 @@ class ReadWhenTest {
     var stopped = awaitCount(follower, 9, LONG);
     var failed = awaitCount(leader, 9, LONG);
     leader.machine().poison = "a";
-    var unused = leader.node().propose(Tally.command("a"));
+    var _ = leader.node().propose(Tally.command("a"));
     cluster.settle();
     assertRefused(failed, Reason.STOPPED, "");
     cluster.tickUntilDone(follower.node().stopGroup());
@@ -189,7 +189,7 @@ class ReadWhenTest {
     start();
     var waiter = awaitCount(follower, 1, LONG);
     cluster.cutOff(follower.id);
-    var unused = follower.node().restoreFromLeader();
+    var _ = follower.node().restoreFromLeader();
     cluster.settle();
     assertRefused(waiter, Reason.RESTORING, "");
   }
@@ -199,7 +199,7 @@ class ReadWhenTest {
     start(2, options -> {});
     AtomicInteger runs = new AtomicInteger();
     for (int i = 0; i < 20; i++) {
-      var unused = leader.node().readWhen(runs::incrementAndGet, seen -> false, LONG);
+      var _ = leader.node().readWhen(runs::incrementAndGet, seen -> false, LONG);
       cluster.tick(10);
     }
     cluster.tickUntil(() -> isAllAsleep(cluster));
@@ -277,7 +277,7 @@ class ReadWhenTest {
   void aQueryThatIsAlwaysSlowGetsATwentiethOfTheTime() {
     start();
     AtomicInteger runs = new AtomicInteger();
-    var unused = leader.node().readWhen(() -> stall(200), any -> runs.incrementAndGet() < 0, LONG);
+    var _ = leader.node().readWhen(() -> stall(200), any -> runs.incrementAndGet() < 0, LONG);
     writeFor(3_000);
     assertThat(runs.getAndSet(0)).as("about a second of runs is free").isBetween(6, 8);
     writeFor(20_000);

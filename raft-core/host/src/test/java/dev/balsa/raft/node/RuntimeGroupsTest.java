@@ -221,7 +221,7 @@ class RuntimeGroupsTest {
         });
     forgetful.nodes.put(2L, await(forgetful.host.rejoinAsync(2, new Tally(), ALL)));
     // Its rejection of this entry shows the leader that its log is gone.
-    var unused = leader.nodes.get(2L).propose(new byte[] {1});
+    var _ = leader.nodes.get(2L).propose(new byte[] {1});
     cluster.tickUntil(() -> forgetful.nodes.get(2L).status().last().index() > 0);
     cluster.cutOff(leader.id);
     await(forgetful.host.stopGroup(2));

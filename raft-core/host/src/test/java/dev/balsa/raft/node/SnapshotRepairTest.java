@@ -107,7 +107,7 @@ class SnapshotRepairTest {
     if (replacesLog) {
       cluster.start(member.id);
     } else {
-      CompletableFuture<?> unused = member.node().restoreFromLeader();
+      var _ = member.node().restoreFromLeader();
     }
     member.held.add("apply");
     cluster.tickUntil(() -> member.host.metrics().snapshotFetches.value() > 0);

@@ -346,7 +346,7 @@ class WaitingGroupsTest {
 
     assertThat(gauge(leader, "groups_storage_full")).isZero();
     leader.disk.fillUp();
-    CompletableFuture<?> unused = leader.node().propose(new byte[1]);
+    var _ = leader.node().propose(new byte[1]);
     cluster.tickUntil(() -> gauge(leader, "groups_storage_full") == 1);
   }
 

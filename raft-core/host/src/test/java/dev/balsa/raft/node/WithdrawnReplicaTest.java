@@ -66,7 +66,7 @@ class WithdrawnReplicaTest {
   void aQuorumResumesIfOnlyTheLeaderStoredTheAdditionOfAVoter() throws IOException {
     List<TestMember> followers = cluster.all().stream().filter(each -> each != leader).toList();
     followers.forEach(each -> cluster.crash(each.id));
-    var unused = leader.node().forceMembershipChange(ADD_FOURTH);
+    var _ = leader.node().forceMembershipChange(ADD_FOURTH);
     cluster.settle();
     assertThat(leader.status().membership().isVoter(4)).isTrue();
     cluster.crash(leader.id);

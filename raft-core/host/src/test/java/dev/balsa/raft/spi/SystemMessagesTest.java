@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -43,7 +44,7 @@ class SystemMessagesTest {
     int offset = 100;
     for (List<String> table : List.of(originals, translations)) {
       for (String text : table) {
-        byte[] bytes = text.getBytes(charset);
+        byte[] bytes = text.getBytes(Charset.forName(charset));
         catalog.putInt(bytes.length).putInt(offset).put(offset, bytes);
         offset += bytes.length + 1;
       }

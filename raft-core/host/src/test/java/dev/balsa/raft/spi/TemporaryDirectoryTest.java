@@ -52,7 +52,7 @@ class TemporaryDirectoryTest {
     Path used = lockOf(".balsa-tmp-running");
     Path foreign = lockOf("other");
     try (FileChannel owner = FileChannel.open(used, StandardOpenOption.WRITE)) {
-      var unused = owner.lock();
+      var _ = owner.lock();
       parentWith("/tmp");
     }
     assertThat(abandoned.getParent()).doesNotExist();

@@ -230,7 +230,7 @@ record PlacementRules(ServiceRules service, GroupView group) {
             .filter(host -> service.reports.containsKey(host) && !kept.contains(host))
             .filter(host -> !service.catalog.draining().contains(host))
             .filter(host -> group.shard == null || !group.shard.copies().contains(host))
-            .sorted(Comparator.comparing(host -> (host ^ group.id) * 0x9e3779b97f4a7c15L))
+            .sorted(Comparator.comparingLong(host -> (host ^ group.id) * 0x9e3779b97f4a7c15L))
             .collect(Collectors.toCollection(ArrayList::new));
     List<Long> chosen = new ArrayList<>(kept);
     while (chosen.size() < size && !others.isEmpty()) {

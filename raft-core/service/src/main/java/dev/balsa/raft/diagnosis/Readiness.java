@@ -131,7 +131,7 @@ public final class Readiness {
                 .thenAccept(hasAll -> isCaughtUp = hasAll && !hasFailedReplica())
             : CompletableFuture.allOf(
                 behind.stream().map(this::read).toArray(CompletableFuture<?>[]::new));
-    var unused =
+    var _ =
         step.whenComplete(
             (done, failure) -> {
               if (!isCaughtUp) {

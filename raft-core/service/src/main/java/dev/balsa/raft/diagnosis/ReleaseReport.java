@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.diagnosis;
 
-import static java.util.Comparator.comparing;
+import static java.util.Comparator.comparingLong;
 
 import dev.balsa.raft.node.BalsaRelease;
 import dev.balsa.raft.node.RaftNode;
@@ -69,7 +69,7 @@ record ReleaseReport(String balsa, int supportedVersion, List<Rows> rows) {
   /** One for each SQL engine of which the hosts run several versions. */
   static Stream<String> engineNotices(Collection<HostReport> reports) {
     Map<String, List<Long>> hosts = new TreeMap<>();
-    for (HostReport report : reports.stream().sorted(comparing(HostReport::host)).toList()) {
+    for (HostReport report : reports.stream().sorted(comparingLong(HostReport::host)).toList()) {
       report.engines.forEach(
           engine -> hosts.computeIfAbsent(engine, any -> new ArrayList<>()).add(report.host()));
     }
@@ -78,11 +78,13 @@ record ReleaseReport(String balsa, int supportedVersion, List<Rows> rows) {
       String line = engine + " on " + Step.named("host", hosts.getOrDefault(engine, List.of()));
       byProduct.computeIfAbsent(engine.split(" ", 2)[0], any -> new ArrayList<>()).add(line);
     }
-    String notice =
-        "the SQL engines differ: %s; the same command can store different rows, so give all hosts one version, and run 'balsa-admin check' (see docs/4-operate/upgrades.md#change-the-sql-engine)";
+
     return byProduct.values().stream()
         .filter(versions -> versions.size() > 1)
-        .map(versions -> notice.formatted(String.join(", and ", versions)));
+        .map(
+            versions ->
+                "the SQL engines differ: %s; the same command can store different rows, so give all hosts one version, and run 'balsa-admin check' (see docs/4-operate/upgrades.md#change-the-sql-engine)"
+                    .formatted(String.join(", and ", versions)));
   }
 
   private static String describe(Map<Long, Integer> versions) {

@@ -202,7 +202,7 @@ final class ServiceRules {
     hosts.addAll(group.members());
     hasCatalogLeader = group.hasLeader();
     group.current.stream()
-        .max(Comparator.comparing(ReplicaReport::leads).thenComparing(ReplicaReport::applied))
+        .max(Comparator.comparing(ReplicaReport::leads).thenComparingLong(ReplicaReport::applied))
         .map(replica -> reports.get(replica.host()))
         .ifPresent(
             report -> {

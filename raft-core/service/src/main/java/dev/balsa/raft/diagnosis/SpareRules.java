@@ -153,7 +153,7 @@ record SpareRules(ServiceRules service, List<GroupView> groups) {
     GroupView group = groups.get(0);
     PlacementRules placement = new PlacementRules(service, group);
     List<Long> absent = votersToRestore(group);
-    return new ArrayList<>(
+    return List.copyOf(
         group.hosts(
             each ->
                 group.members().contains(each.host())

@@ -114,7 +114,7 @@ final class Call<R, T extends @Nullable Object> {
     }
     CompletableFuture<T> composed = first.thenCompose(next);
     CompletableFuture<T> result = composed.newIncompleteFuture();
-    var unused =
+    var _ =
         composed.whenComplete(
             (value, failure) -> {
               if (failure == null) {
@@ -142,7 +142,7 @@ final class Call<R, T extends @Nullable Object> {
   }
 
   private <V> void then(CompletableFuture<V> future, BiConsumer<V, @Nullable Throwable> step) {
-    var unused =
+    var _ =
         future.whenComplete(
             (value, failure) -> {
               try {

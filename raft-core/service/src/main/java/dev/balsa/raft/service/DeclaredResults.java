@@ -59,7 +59,7 @@ final class DeclaredResults {
     @SuppressWarnings("unchecked") // the codec refuses a record that is not a C
     CompletableFuture<Applied<R>> call = propose.apply((C) command);
     CompletableFuture<T> result = call.newIncompleteFuture();
-    var unused =
+    var _ =
         call.whenComplete(
             (applied, failure) -> {
               if (failure == null) {

@@ -148,7 +148,7 @@ final class DecodeCheck {
 
   static boolean decodes(Codec<?> codec, byte[] bytes) {
     try {
-      var unused = decode(codec, bytes);
+      var _ = decode(codec, bytes);
       return true;
     } catch (IOException e) {
       return false;

@@ -196,6 +196,7 @@ final class Encoding {
       this.source = source;
     }
 
+    @SuppressWarnings("ReferenceEquality") // UNUSED is a marker
     static ArrayInput open(byte[] bytes, int offset) {
       ArrayInput reused = REUSED.get();
       // A codec may decode a part with another one, while its own stream is open.

@@ -137,7 +137,7 @@ final class ExpiryTimer {
     if (replaced != null) {
       replaced.cancel(false);
     }
-    var unused = started.whenComplete((none, failure) -> onDelayEnded(node, started, failure));
+    var _ = started.whenComplete((none, failure) -> onDelayEnded(node, started, failure));
   }
 
   @SuppressWarnings("ReferenceEquality") // futures have no other equality
@@ -165,7 +165,7 @@ final class ExpiryTimer {
       propose(node);
       return;
     }
-    var unused =
+    var _ =
         node.afterInternal(Duration.ofMillis(awaited.millis))
             .whenComplete(
                 (none, failure) -> {
@@ -184,7 +184,7 @@ final class ExpiryTimer {
         tick == null
             ? CompletableFuture.completedFuture(null)
             : node.proposeChecked(CheckedEntry.of(Operation.CODEC.encode(tick)));
-    var unused =
+    var _ =
         outcome.whenComplete(
             (applied, failure) -> {
               release(failure != null);

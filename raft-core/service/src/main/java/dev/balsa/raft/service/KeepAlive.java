@@ -110,7 +110,7 @@ final class KeepAlive {
     if (isStopped) {
       return;
     }
-    var unused =
+    var _ =
         Call.guarded(step)
             .whenComplete(
                 (value, failure) -> {
@@ -142,7 +142,7 @@ final class KeepAlive {
     if (isStopped) {
       pause.cancel(false);
     }
-    var unused =
+    var _ =
         pause.whenComplete(
             (none, failure) -> {
               if (isStopped) {

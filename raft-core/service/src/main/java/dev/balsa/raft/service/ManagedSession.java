@@ -217,7 +217,7 @@ final class ManagedSession<C, R> {
 
   /** If this fails, only {@code first} does. The next command tries again, in its own time. */
   private void open(Command first) {
-    var unused =
+    var _ =
         Call.guarded(() -> first.clientForTimeLeft().openSession())
             .whenComplete(
                 (opened, failure) -> {
@@ -252,7 +252,7 @@ final class ManagedSession<C, R> {
                     .clientForTimeLeft()
                     .proposeEncoded(
                         numbered.session().id, numbered.sequence(), acknowledged, command.encoded));
-    var unused =
+    var _ =
         sent.whenComplete(
             (applied, failure) -> {
               onEnded(numbered, applied);
@@ -321,7 +321,7 @@ final class ManagedSession<C, R> {
     CompletableFuture<?> timer = node.afterInternal(SWEEP_INTERVAL);
     nextSweep = timer;
     return () -> {
-      var unused = timer.thenRun(this::sweep);
+      var _ = timer.thenRun(this::sweep);
     };
   }
 
@@ -352,7 +352,7 @@ final class ManagedSession<C, R> {
     }
     armSweep.run();
     if (idle != null) {
-      var unused = client.closeSession(idle.id);
+      var _ = client.closeSession(idle.id);
     }
     overdue.forEach(Command::refuseAsOverdue);
     if (!shed.isEmpty()) {

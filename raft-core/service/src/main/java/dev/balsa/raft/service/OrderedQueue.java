@@ -404,7 +404,7 @@ final class OrderedQueue<T> {
       cursor = head;
     }
     entry.next = null; // a late attempt must not keep all later entries alive
-    var unused = futureOf(entry);
+    var _ = futureOf(entry);
     return entry;
   }
 

@@ -233,7 +233,7 @@ public final class OrderedSession<C, T> {
       OrderedQueue.Attempt<T> attempt = next;
       CompletableFuture<T> sent = Call.guarded(attempt::send);
       queue.onAwaiting(sent);
-      var unused = sent.whenComplete((result, failure) -> onAttemptEnded(attempt, result, failure));
+      var _ = sent.whenComplete((result, failure) -> onAttemptEnded(attempt, result, failure));
     }
   }
 
@@ -259,7 +259,7 @@ public final class OrderedSession<C, T> {
   private void resumeAfter(Duration pause) {
     CompletableFuture<?> timer = Call.guarded(() -> channel.beforeRetry(pause));
     queue.onAwaiting(timer);
-    var unused =
+    var _ =
         timer.whenComplete(
             (none, failure) -> {
               queue.onPauseEnded(failure == null);
@@ -285,7 +285,7 @@ public final class OrderedSession<C, T> {
   }
 
   private static void forward(CompletableFuture<?> from, CompletableFuture<@Nullable Void> to) {
-    var unused =
+    var _ =
         from.whenComplete(
             (none, failure) -> {
               if (failure == null) {

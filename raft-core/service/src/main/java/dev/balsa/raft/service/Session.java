@@ -198,7 +198,7 @@ public final class Session<C, R> {
     CompletableFuture<Applied<R>> result =
         Objects.requireNonNullElseGet(call.result, sent::newIncompleteFuture);
     call.result = result;
-    var unused =
+    var _ =
         sent.whenComplete(
             (applied, failure) -> {
               boolean isOver = onEnded(call, applied, failure);
@@ -246,7 +246,7 @@ public final class Session<C, R> {
       isDraining = true;
     }
     for (OpenCall call = pollWaiting(); call != null; call = pollWaiting()) {
-      var unused = send(call);
+      var _ = send(call);
     }
   }
 

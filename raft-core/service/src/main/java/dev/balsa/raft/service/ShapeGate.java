@@ -87,14 +87,14 @@ final class ShapeGate {
   private <T> CompletableFuture<T> afterCatchUp(
       RaftNode<?> node, Supplier<CompletableFuture<T>> next) {
     CompletableFuture<Long> index = node.readIndex();
-    CompletableFuture<?> read = index.thenCompose(unused -> afterFirstPoll(node));
+    CompletableFuture<?> read = index.thenCompose(_ -> afterFirstPoll(node));
     CompletableFuture<Long> turn = index.newIncompleteFuture();
-    CompletableFuture<T> result = turn.thenCompose(unused -> next.get());
+    CompletableFuture<T> result = turn.thenCompose(_ -> next.get());
     Runnable proceed = () -> turn.complete(0L);
     synchronized (this) {
       waiting.add(proceed);
     }
-    var unused =
+    var _ =
         read.whenComplete(
             (value, failure) -> {
               if (failure == null) {

@@ -176,16 +176,14 @@ final class Skips<R> implements EntrySkipper {
   }
 
   static String requestOf(@Nullable Operation operation) {
-    if (operation instanceof Operation.OwnedCommand owned) {
-      return requestOf(owned.command());
-    } else if (operation instanceof Operation.Retry retry) {
-      return requestOf(retry.keyed());
-    } else if (operation instanceof Operation.Fenced fenced) {
-      return requestOf(fenced.keyed());
-    } else if (operation instanceof Operation.Sequenced call) {
-      return "session=" + call.session() + " sequence=" + call.sequence();
-    }
-    return operation instanceof Operation.Keyed keyed ? "key=" + keyed.key() : "";
+    return switch (operation) {
+      case Operation.OwnedCommand owned -> requestOf(owned.command());
+      case Operation.Retry retry -> requestOf(retry.keyed());
+      case Operation.Fenced fenced -> requestOf(fenced.keyed());
+      case Operation.Sequenced call -> "session=" + call.session() + " sequence=" + call.sequence();
+      case Operation.Keyed keyed -> "key=" + keyed.key();
+      case null, default -> "";
+    };
   }
 
   @Override

@@ -438,7 +438,7 @@ public final class TypedClient<C, R> {
                   var unusedEnd = ended.thenRun(() -> delay.cancel(false));
                   return delay;
                 });
-    var unused = result.whenComplete((none, failure) -> ended.complete(true));
+    var _ = result.whenComplete((none, failure) -> ended.complete(true));
     return result;
   }
 

@@ -486,7 +486,7 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
     if (hasIndex) {
       // Otherwise the next start would skip the import, and retried commands would run twice.
       commit(0);
-      var unused = flush();
+      var _ = flush();
     }
     throw new IOException(
         "after importDatabase, the session rows and the index %s cannot be read back. In a JdbcMachine or RocksMachine, override importState in its place, and write only your own data there. Otherwise store and commit both"

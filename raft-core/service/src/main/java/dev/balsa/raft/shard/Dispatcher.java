@@ -133,7 +133,7 @@ final class Dispatcher {
 
   void start(List<Follower> all) {
     catalog.onChange = this::signal;
-    var unused = terminated.whenComplete((done, failure) -> List.copyOf(open).forEach(Task::stop));
+    var _ = terminated.whenComplete((done, failure) -> List.copyOf(open).forEach(Task::stop));
     execute(() -> followers = all);
   }
 
@@ -144,7 +144,7 @@ final class Dispatcher {
   <T extends @Nullable Object> CompletableFuture<T> begin(Consumer<Task<T>> firstStep) {
     Task<T> task = new Task<>();
     open.add(task);
-    var unused = task.result.whenComplete((value, failure) -> open.remove(task));
+    var _ = task.result.whenComplete((value, failure) -> open.remove(task));
     if (terminated.isDone()) {
       task.stop();
     } else if (node.condition().has(Limit.APPLY_BEHIND)) {
@@ -165,7 +165,7 @@ final class Dispatcher {
 
   <V extends @Nullable Object> void then(
       CompletableFuture<V> future, BiConsumer<V, @Nullable Throwable> next) {
-    var unused =
+    var _ =
         future.whenComplete(
             (value, failure) ->
                 execute(
@@ -181,7 +181,7 @@ final class Dispatcher {
     while (isSignalled.compareAndSet(false, true)) {
       AtomicBoolean isAttaching = new AtomicBoolean(true);
       CompletableFuture<Void> delay = node.afterInternal(Duration.ZERO);
-      var unused =
+      var _ =
           delay.whenComplete(
               (none, failure) -> {
                 isSignalled.set(false);
@@ -229,7 +229,7 @@ final class Dispatcher {
       }
       pollAt = millis() + pause;
       timer = node.afterInternal(Duration.ofMillis(pause));
-      var unused = timer.thenRun(this::run);
+      var _ = timer.thenRun(this::run);
     }
   }
 

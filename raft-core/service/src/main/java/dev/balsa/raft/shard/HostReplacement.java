@@ -66,7 +66,7 @@ final class HostReplacement implements Dispatcher.Follower {
     this.silence = new Silence(cluster);
     this.moves = new MoveWatch(cluster, silence, limitMillis);
     Runnable remove = HealthAccess.callsOf(cluster.node()).addNotices(() -> notices);
-    var unused = cluster.node().terminated().whenComplete((done, failure) -> remove.run());
+    var _ = cluster.node().terminated().whenComplete((done, failure) -> remove.run());
   }
 
   @Override

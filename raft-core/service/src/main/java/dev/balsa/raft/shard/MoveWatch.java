@@ -76,7 +76,7 @@ final class MoveWatch {
   private void maybeReportProgress(Placement shard, RaftNode<?> node) {
     Long position = node.status().appliedIndex() + HealthAccess.snapshotAdvancesOf(node);
     if (!position.equals(positions.put(node.group(), position))) {
-      var unused =
+      var _ =
           cluster.report(
               new Change.Joined(node.group(), shard.operation(), shard.move().incarnation()));
     }

@@ -137,8 +137,7 @@ final class ReplicaFailures {
         LOG.warn("group {} is stored here, and is no shard: {}", id, problem);
       } else {
         LOG.warn("shard {} waits in phase {}: {}", id, shard.phase(), problem);
-        var unused =
-            cluster.report(new Change.Blocked(id, shard.operation(), shard.phase(), problem));
+        var _ = cluster.report(new Change.Blocked(id, shard.operation(), shard.phase(), problem));
       }
     }
     failures.put(id, new Failure(problem, now, reportAt, reported));

@@ -138,10 +138,10 @@ record ReplicaLookup<R, M extends StateMachine<Applied<R>>>(
                 replica -> {
                   CompletableFuture<T> waiter = read.apply(replica);
                   // A composed future does not pass its cancellation on.
-                  var unused = ended.thenRun(() -> waiter.cancel(false));
+                  var _ = ended.thenRun(() -> waiter.cancel(false));
                   return waiter;
                 });
-    var unused = result.whenComplete((answer, failure) -> ended.complete(true));
+    var _ = result.whenComplete((answer, failure) -> ended.complete(true));
     return result;
   }
 }

@@ -71,7 +71,7 @@ record ShardRecovery(Cluster cluster, Administration calls) {
     long id = plan.group();
     Configuration first =
         new Configuration(founding, new EntryId(0, founding.index()), plan.voters());
-    var unused = cluster.report(new Change.Recovered(id, first, plan.voters()));
+    var _ = cluster.report(new Change.Recovered(id, first, plan.voters()));
     BooleanSupplier timeout = cluster.timeout();
     task.await(
         id,

@@ -222,7 +222,7 @@ final class ShardSteps {
 
   private CompletableFuture<Boolean> reportServing(Status status, List<Long> confirmed) {
     if (shard.phase() == Phase.CREATING) {
-      var unused = record(status); // If it is lost, InventorySteps repeats it.
+      var _ = record(status); // If it is lost, InventorySteps repeats it.
     }
     return cluster
         .report(new Change.Serving(id, shard.operation(), node.applicationVersion(), confirmed))

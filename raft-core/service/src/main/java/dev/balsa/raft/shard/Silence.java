@@ -68,7 +68,7 @@ final class Silence {
   /** The silent hosts, the longest silence first. */
   List<Long> hosts() {
     return millis.keySet().stream()
-        .sorted(Comparator.comparing(this::millisOf).reversed())
+        .sorted(Comparator.comparingLong(this::millisOf).reversed())
         .toList();
   }
 

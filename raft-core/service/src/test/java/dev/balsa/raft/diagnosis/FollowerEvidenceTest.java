@@ -51,7 +51,7 @@ class FollowerEvidenceTest {
   }
 
   private void write(String command) {
-    var unused = leader.node().propose(Tally.command(command));
+    var _ = leader.node().propose(Tally.command(command));
     cluster.tick(1);
   }
 

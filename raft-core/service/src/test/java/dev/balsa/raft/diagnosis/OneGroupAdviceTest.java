@@ -158,7 +158,7 @@ class OneGroupAdviceTest {
   void aNoticeDoesNotMakeALearnerLookBehind() {
     site = new OneGroupSite(1);
     addLearner(2);
-    var unused =
+    var _ =
         HealthAccess.callsOf(site.cluster.member(2).node())
             .addNotices(() -> List.of("commands wait for the state machine"));
     assertThat(site.only(ProblemKind.TOO_FEW_REPLICAS).next())

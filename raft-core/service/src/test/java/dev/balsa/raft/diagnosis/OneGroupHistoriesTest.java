@@ -35,7 +35,7 @@ class OneGroupHistoriesTest {
     TestMember alone = site.cluster.member(leader);
     long before = alone.status().last().index();
     for (int i = 0; i < count; i++) {
-      var unused = alone.node().propose(Tally.command("unacknowledged"));
+      var _ = alone.node().propose(Tally.command("unacknowledged"));
     }
     site.cluster.tick(2);
     assertThat(alone.status().last().index()).isEqualTo(before + count);
@@ -324,7 +324,7 @@ class OneGroupHistoriesTest {
     leadOn(2);
     site.kill(1, 4, 5);
     for (int i = 0; i < 20; i++) {
-      var unused = site.cluster.member(2).node().propose(Tally.command("unacknowledged"));
+      var _ = site.cluster.member(2).node().propose(Tally.command("unacknowledged"));
     }
     site.cluster.tick(2);
     site.kill(2, 3);

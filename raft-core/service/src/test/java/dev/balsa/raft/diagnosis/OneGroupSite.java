@@ -77,7 +77,7 @@ final class OneGroupSite {
       for (TestMember member : running()) {
         if (member.node().readyTerm() != 0) {
           String command = "w" + ++writes;
-          var unused =
+          var _ =
               member
                   .node()
                   .propose(Tally.command(command))

@@ -22,7 +22,7 @@ class PowerCutDrillsTest {
   /** The leader has the command "last" in its log, and no other member has. */
   private long cutPowerDuringLastWrite() {
     LongStream.of(1, 2, 3).filter(id -> id != leader.id).forEach(site::kill);
-    var unused = leader.node().propose(Tally.command("last"));
+    var _ = leader.node().propose(Tally.command("last"));
     site.cluster.tick(1);
     long index = leader.status().last().index();
     site.kill(leader.id);

@@ -31,7 +31,7 @@ class SpareZoneAdviceTest {
     site.kill(3);
     // This transport notices a stopped peer only when it sends, which an idle follower does not.
     for (var member : site.running()) {
-      var unused = member.host.unhealthyReplicas(1, Set.of(3L));
+      var _ = member.host.unhealthyReplicas(1, Set.of(3L));
     }
     site.cluster.tick(70);
     List<HostReport> reports =

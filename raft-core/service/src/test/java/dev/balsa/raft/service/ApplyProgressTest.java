@@ -104,7 +104,7 @@ class ApplyProgressTest {
 
   private void propose(int commands) {
     for (int i = 0; i < commands; i++) {
-      var unused = group.clientOf(group.leader()).propose(SLOW);
+      var _ = group.clientOf(group.leader()).propose(SLOW);
     }
   }
 
@@ -135,7 +135,7 @@ class ApplyProgressTest {
     gate();
     if (isQuery) {
       for (long id : Group.IDS) {
-        var unused = group.nodes.get(id).read(machine(id)::pass);
+        var _ = group.nodes.get(id).read(machine(id)::pass);
       }
     } else {
       propose(1);
@@ -165,7 +165,7 @@ class ApplyProgressTest {
   void oneBlockedLeaderIsAWarningThatAdvisesItsRestart() {
     long leader = group.leader();
     gate();
-    var unused = group.nodes.get(leader).read(machine(leader)::pass);
+    var _ = group.nodes.get(leader).read(machine(leader)::pass);
     run(62, List.of());
 
     assertThat(problem().kind()).isEqualTo(ProblemKind.APPLY_STALLED);

@@ -218,7 +218,7 @@ class AutomaticSkipTest {
       group.await(node(group.leader()).transferLeadership(leader));
     }
     group.run(Duration.ofSeconds(2));
-    var unused = node(leader).forceMembershipChange(MembershipChange.none().remove(1));
+    var _ = node(leader).forceMembershipChange(MembershipChange.none().remove(1));
     while (node(leader).status().membership().contains(1)) {
       assertThat(group.step()).isTrue();
     }
@@ -248,7 +248,7 @@ class AutomaticSkipTest {
   @Test
   void undecodableCommandHalts() {
     start(false);
-    var unused = node(group.leader()).proposeChecked(CheckedEntry.of(new byte[0]));
+    var _ = node(group.leader()).proposeChecked(CheckedEntry.of(new byte[0]));
     assertHalted();
   }
 

@@ -79,7 +79,7 @@ class CallOutcomesTest {
   void aCallThatIsRefusedForLoadHasNotFailed() {
     int capacity = node.host().options().inboxCapacity();
     for (int i = 0; i < capacity + 5; i++) {
-      var unused = handle.readLocally(Machine::total);
+      var _ = handle.readLocally(Machine::total);
     }
     group.run(Duration.ofSeconds(1));
     assertCounts(capacity, 0, 0, 5, 0);
@@ -96,7 +96,7 @@ class CallOutcomesTest {
   void failuresMustLastAMinuteAndOneBurstNeverDoes() {
     group.isolate(id);
     for (int i = 0; i < 100; i++) {
-      var unused = handle.read(Machine::total);
+      var _ = handle.read(Machine::total);
     }
     for (int i = 0; i < 9; i++) {
       group.run(Duration.ofSeconds(10));

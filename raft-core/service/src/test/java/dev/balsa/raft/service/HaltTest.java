@@ -91,7 +91,7 @@ class HaltTest {
   private void propose(long... amounts) {
     RaftNode<Applied<Long>> leader = node(group.leader());
     for (long amount : amounts) {
-      var unused = leader.propose(plain(amount));
+      var _ = leader.propose(plain(amount));
     }
     group.run(Duration.ofSeconds(2));
   }
@@ -152,7 +152,7 @@ class HaltTest {
     long alone = group.leader() % 3 + 1;
     fixed.remove(alone);
     restart(alone);
-    var unused = node(group.leader()).propose(plain(-3));
+    var _ = node(group.leader()).propose(plain(-3));
     for (int step = 0; step < 200; step++) {
       if (step == 100) {
         // It cannot know what has become of the others.
@@ -242,7 +242,7 @@ class HaltTest {
     RaftNode<Applied<Long>> leader = node(group.leader());
     byte[] keyed = Operation.CODEC.encode(new Operation.Keyed("key", new byte[] {1, 2, 3}));
     for (byte[] entry : List.of(new byte[0], keyed, keyed, plain(1))) {
-      var unused = leader.proposeChecked(CheckedEntry.of(entry));
+      var _ = leader.proposeChecked(CheckedEntry.of(entry));
     }
 
     for (String command : List.of("0 bytes: ", "3 bytes: 010203")) {
@@ -346,7 +346,7 @@ class HaltTest {
   void promiseOutlivesARestartWithFixedCode() {
     start(false);
     propose(-3, 10);
-    var unused = skip(1);
+    var _ = skip(1);
     for (int steps = 0; !node(2).haltedEntry().orElseThrow().isPromised(); steps++) {
       assertThat(steps).isLessThan(1000);
       group.step();
@@ -427,7 +427,7 @@ class HaltTest {
   void tooNewVersionIsNotSkippable() {
     start(false);
     RaftNode<Applied<Long>> leader = node(group.leader());
-    var unused =
+    var _ =
         leader.proposeChecked(CheckedEntry.of(Operation.CODEC.encode(new Operation.Version(2))));
 
     assertThat(group.failureOf(leader.terminated()))
@@ -481,7 +481,7 @@ class HaltTest {
           }
         };
     try (RaftNode<Applied<Long>> node = single(machine, listener)) {
-      var unused = node.propose(plain(-3));
+      var _ = node.propose(plain(-3));
 
       assertThat(halted.get(DEADLINE_SECONDS, TimeUnit.SECONDS)).hasMessageContaining("amount -3");
       assertThat(node.terminated()).isNotDone();

@@ -135,7 +135,7 @@ class KeepAliveTest {
     group.isolate(1);
     var isolated = group.clientOf(1);
     for (int i = 0; i < 200; i++) {
-      var unused = isolated.proposeOnce("key" + i, 1L);
+      var _ = isolated.proposeOnce("key" + i, 1L);
     }
     var node = group.nodes.get(1L);
     assertThat(node.afterForRetry(Duration.ofDays(1))).isCompletedExceptionally();

@@ -151,7 +151,7 @@ class OddReplicaTest {
     lead(2);
     group.addLearner(4);
     add(1);
-    var unused = group.clientOf(2).propose(-1L);
+    var _ = group.clientOf(2).propose(-1L);
     group.runUntil(() -> node(2).haltedEntry().isPresent());
 
     group.crash(3);
@@ -200,7 +200,7 @@ class OddReplicaTest {
     // Member 1 cannot apply this entry without a quorum.
     group.crash(2);
     Findings findings = new Findings(group.lastCommit(), 0, List.of(1L), List.of());
-    var unused = node(1).propose(Operation.CODEC.encode(new Operation.Found(findings)));
+    var _ = node(1).propose(Operation.CODEC.encode(new Operation.Found(findings)));
     group.run(Duration.ofMillis(300));
     group.crash(1);
 

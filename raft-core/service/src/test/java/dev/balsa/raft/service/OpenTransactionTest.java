@@ -59,7 +59,7 @@ class OpenTransactionTest {
       IOException failure = nextFailure;
       nextFailure = null;
       if (failure != null) {
-        var unused = reopenDatabaseAfterFailure();
+        var _ = reopenDatabaseAfterFailure();
         throw new UncheckedIOException(failure);
       }
       super.commit(index);
@@ -138,7 +138,7 @@ class OpenTransactionTest {
 
   @Test
   void aHaltKeepsTheAnsweredCommandsOfItsTransaction() {
-    var unused = add(-1);
+    var _ = add(-1);
     group.runUntil(() -> group.machines.values().stream().allMatch(each -> each.total() == 15));
     group.run(Duration.ofSeconds(1));
     assertThat(group.nodes.values()).allMatch(node -> node.state() == NodeState.FAILED);
@@ -187,7 +187,7 @@ class OpenTransactionTest {
     group.jump(Duration.ZERO);
     machine().nextFailure =
         isCorrupt ? new CorruptDataException("bad page", null) : new IOException("read-only");
-    var unused = add(1);
+    var _ = add(1);
     assertThat(reads)
         .allSatisfy(read -> assertThat(group.failureOf(read)).isInstanceOf(RefusedException.class));
   }

@@ -50,13 +50,13 @@ class OrderedSessionTest {
     int position = calls.size();
     CompletableFuture<Applied<Long>> call = session.propose(amount);
     calls.add(call);
-    var unused = call.whenComplete((result, failure) -> completions.add(position));
+    var _ = call.whenComplete((result, failure) -> completions.add(position));
     return call;
   }
 
   private void proposeOnes(int count) {
     for (int i = 0; i < count; i++) {
-      var unused = propose(1L);
+      var _ = propose(1L);
     }
   }
 
@@ -105,10 +105,10 @@ class OrderedSessionTest {
         group.step();
       }
       if (round % 5 == 0) {
-        var unused = group.nodes.get(group.leader()).transferLeadership(group.follower());
+        var _ = group.nodes.get(group.leader()).transferLeadership(group.follower());
       } else if (round % 12 == 1) {
         long victim = round % 24 == 1 ? group.leader() : group.follower();
-        var unused = group.nodes.get(victim).takeSnapshot();
+        var _ = group.nodes.get(victim).takeSnapshot();
         group.step();
         group.crash(victim);
         group.start(victim);
@@ -200,10 +200,10 @@ class OrderedSessionTest {
     open(group.clientOf(group.leader()));
     int fit = (64 << 20) / (256 + Long.BYTES);
     for (int i = 0; i < fit; i++) {
-      var unused = session.propose(1L);
+      var _ = session.propose(1L);
     }
     assertThat(session.isEnded()).isFalse();
-    var unused = session.propose(1L);
+    var _ = session.propose(1L);
     assertThat(session.isEnded()).isTrue();
   }
 

@@ -74,12 +74,12 @@ class OrderedThreadsTest {
         new Thread(
             () -> {
               while (!first.isDone()) {
-                var unused = session.close();
+                var _ = session.close();
                 isCalling.countDown();
               }
             });
     // If the caller delivers, it goes on only when the other thread has left the session.
-    var unused =
+    var _ =
         first.thenRun(
             () -> {
               if (Thread.currentThread().equals(caller)) {

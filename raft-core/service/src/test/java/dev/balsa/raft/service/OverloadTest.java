@@ -60,7 +60,7 @@ class OverloadTest {
     for (int end = now + ticks; now < end; now++) {
       for (int i = 0; i < perTick; i++) {
         int calledAt = now;
-        var unused = call.get().whenComplete((result, failure) -> count(failure, calledAt));
+        var _ = call.get().whenComplete((result, failure) -> count(failure, calledAt));
         if (i % 10 == 9) {
           group.jump(Duration.ZERO);
         }

@@ -55,7 +55,7 @@ class QuotedFullDiskTest {
     group.machines.values().forEach(each -> ((Fragile.OnDisk) each).applyFailure = quote);
     RaftNode<?> leader = group.nodes.get(group.leader());
     long index = leader.status().last().index() + 1;
-    var unused = leader.propose(ReopenTest.plain(1));
+    var _ = leader.propose(ReopenTest.plain(1));
 
     group.runUntil(() -> group.nodes.values().stream().allMatch(n -> n.haltedEntry().isPresent()));
     group.run(Duration.ofSeconds(3));

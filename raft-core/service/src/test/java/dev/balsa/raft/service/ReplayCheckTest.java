@@ -101,7 +101,7 @@ class ReplayCheckTest {
   }
 
   private void propose(long amount) {
-    var unused = node(group.leader()).propose(plain(amount));
+    var _ = node(group.leader()).propose(plain(amount));
     group.run(Duration.ofSeconds(2));
   }
 

@@ -88,7 +88,7 @@ class RestoreMemoryTest {
     group.run(Duration.ofSeconds(1));
     group.await(group.nodes.get(follower).takeSnapshot());
     isHeapFull = true;
-    var unused = group.nodes.get(follower).restoreFromLeader();
+    var _ = group.nodes.get(follower).restoreFromLeader();
     assertThat(group.failureOf(group.nodes.get(follower).terminated()))
         .hasMessageContainingAll(RULE);
 

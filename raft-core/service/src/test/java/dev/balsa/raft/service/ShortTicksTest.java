@@ -37,7 +37,7 @@ class ShortTicksTest {
   /** A held message takes one step. */
   private void step(int keys) {
     for (int i = 0; i < keys; i++) {
-      var unused = clients.get(sent % clients.size()).proposeOnce("" + (10_000 + sent), 1L);
+      var _ = clients.get(sent % clients.size()).proposeOnce("" + (10_000 + sent), 1L);
       sent++;
     }
     for (int left = messages.size(); left > 0; left--) {

@@ -29,7 +29,7 @@ class SlowFollowerTest {
 
   private void writeFor(int ticks) {
     for (int i = 0; i < ticks; i++) {
-      var unused = group.clientOf(group.leader()).propose(1L);
+      var _ = group.clientOf(group.leader()).propose(1L);
       group.run(Duration.ofMillis(100));
     }
   }

@@ -67,7 +67,7 @@ class StorageStatusTest {
         id -> machine(id).applyFailure = new TransientStorageException("no write", noSpace));
     RaftNode<?> leader = group.nodes.get(group.leader());
     long index = leader.status().last().index() + 1;
-    var unused = leader.propose(ReopenTest.plain(1));
+    var _ = leader.propose(ReopenTest.plain(1));
 
     Problem problem = firstProblem();
     assertThat(problem.kind()).isEqualTo(ProblemKind.GROUP_BLOCKED);

@@ -102,7 +102,7 @@ class AdvisedRecoveryTest {
   private Optional<Step> advisedRecovery() {
     // This transport notices a stopped peer only when it sends.
     for (long host : hosts.running.keySet()) {
-      var unused = hosts.on(host).planRecovery(Shards.CATALOG_GROUP, 0);
+      var _ = hosts.on(host).planRecovery(Shards.CATALOG_GROUP, 0);
     }
     hosts.run(3_000);
     return hosts.problems().stream()

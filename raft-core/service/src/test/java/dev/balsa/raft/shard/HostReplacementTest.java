@@ -159,7 +159,7 @@ class HostReplacementTest {
     hosts.crash(6);
     // Unlike a socket, this transport notices a crash only when it sends.
     for (long follower : List.of(2L, 3L)) {
-      var unused = hosts.running.get(follower).unhealthyReplicas(Shards.CATALOG_GROUP, Set.of(6L));
+      var _ = hosts.running.get(follower).unhealthyReplicas(Shards.CATALOG_GROUP, Set.of(6L));
     }
     kill(followerOrLeader);
     assertOn(1L, 2L, 3L);
@@ -200,7 +200,7 @@ class HostReplacementTest {
   private Backup beginDivision(Path root) throws IOException {
     begin("------");
     Backup backup = backUp(root);
-    var unused = hosts.on(4).createFrom(8, Set.of(2L, 4L, 5L), backup, SHARD);
+    var _ = hosts.on(4).createFrom(8, Set.of(2L, 4L, 5L), backup, SHARD);
     hosts.runUntil(() -> cluster().catalog().inventory(8).configuration().isAnnounced());
     return backup;
   }
@@ -251,7 +251,7 @@ class HostReplacementTest {
     begin("----");
     Backup backup = backUp(root);
     RestoreOptions replacing = RestoreOptions.DEFAULTS.replacing();
-    var unused = hosts.on(1).restore(SHARD, backup, Set.of(), replacing);
+    var _ = hosts.on(1).restore(SHARD, backup, Set.of(), replacing);
     hosts.runUntil(() -> cluster().catalog().restorerOf(SHARD) != 0);
     kill(3);
     assertThat(notices()).contains("shards [7] have no quorum, or another operation");
@@ -348,7 +348,7 @@ class HostReplacementTest {
     Runnable pump = beginWithSlowTarget();
     long start = hosts.trueTime();
     if (isDrain) {
-      var unused = hosts.on(1).drain(2);
+      var _ = hosts.on(1).drain(2);
     }
     hosts.crash(3);
     while (hosts.trueTime() < start + 3 * LIMIT - (isDrain ? LIMIT : 0)) {

@@ -104,7 +104,7 @@ class LeftoversTest {
     hosts.await(hosts.on(1).move(SHARD, 4, 3));
     hosts.propose(3, new Leases.Add(20));
     RaftNode<?> source = hosts.node(3);
-    var unused = hosts.on(1).move(SHARD, 3, 4);
+    var _ = hosts.on(1).move(SHARD, 3, 4);
     hosts.runUntil(() -> source.status().membership().contains(4));
     hosts.crash(4);
     hosts.backUp(1, 2, 3);
@@ -135,7 +135,7 @@ class LeftoversTest {
   @Test
   void aSourceIsKeptIfItsTargetLosesTheData() {
     beginOn(4L);
-    var unused = hosts.on(1).move(SHARD, 4, 3);
+    var _ = hosts.on(1).move(SHARD, 4, 3);
     hosts.runUntil(() -> hosts.on(1).cluster.catalog().known(SHARD).obsolete().containsKey(4L));
     hosts.crash(4);
     hosts.replaceDisk(3);
@@ -189,7 +189,7 @@ class LeftoversTest {
   void aGroupThatIsOlderThanTheEndOfItsMoveCompletesIt() {
     beginOn(1L, 2L, 3L);
     RaftNode<?> leader = hosts.node(hosts.leader());
-    var unused = hosts.on(1).resize(SHARD, Set.of(1L, 2L, 3L, 4L));
+    var _ = hosts.on(1).resize(SHARD, Set.of(1L, 2L, 3L, 4L));
     hosts.runUntil(() -> leader.status().membership().contains(4));
     hosts.crash(4);
     Cluster cluster = hosts.on(1).cluster;
@@ -273,7 +273,7 @@ class LeftoversTest {
   @Test
   void aRestoredLearnerIsKeptIfItsEntriesCannotBeCompared() {
     beginOn(3L);
-    var unused = hosts.on(1).move(SHARD, 3, 4);
+    var _ = hosts.on(1).move(SHARD, 3, 4);
     hosts.runUntil(
         () ->
             hosts

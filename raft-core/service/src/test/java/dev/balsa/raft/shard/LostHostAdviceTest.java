@@ -53,7 +53,7 @@ class LostHostAdviceTest {
       hosts.remove(3L);
       // This transport notices a stopped peer only when it sends, which an idle follower does not.
       for (var host : hosts.values()) {
-        var unused = host.planRecovery(Shards.CATALOG_GROUP, 0);
+        var _ = host.planRecovery(Shards.CATALOG_GROUP, 0);
       }
       assertThat(
               Diagnosis.of(reports(cluster), List.of())
@@ -67,7 +67,7 @@ class LostHostAdviceTest {
       start(cluster, 4);
       cluster.await(first.addHost(4, "m4"));
       cluster.run(Duration.ofSeconds(2));
-      var unused = hosts.get(4L).planRecovery(Shards.CATALOG_GROUP, 0);
+      var _ = hosts.get(4L).planRecovery(Shards.CATALOG_GROUP, 0);
       List<Step> steps = Diagnosis.of(reports(cluster), List.of()).problems().get(0).alternatives();
       assertThat(steps).map(Step::action).endsWith(Step.Action.REMOVE);
       for (Step step : steps) {

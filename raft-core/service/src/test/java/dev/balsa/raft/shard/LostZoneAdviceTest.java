@@ -32,7 +32,7 @@ class LostZoneAdviceTest {
   private Problem hostDown() {
     // This transport notices a stopped peer only when it sends, which an idle follower does not.
     for (var host : hosts.running.values()) {
-      var unused = host.unhealthyReplicas(Shards.CATALOG_GROUP, Set.of(3L));
+      var _ = host.unhealthyReplicas(Shards.CATALOG_GROUP, Set.of(3L));
     }
     hosts.run(5_000);
     return hosts.problems().stream()

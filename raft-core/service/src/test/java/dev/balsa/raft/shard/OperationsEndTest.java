@@ -55,7 +55,7 @@ class OperationsEndTest {
   void aCancelWithoutAQuorumEndsAndIsFinishedLater() {
     hosts.begin().await(hosts.on(1).resize(SHARD, Set.of(1L)));
     RaftNode<?> source = hosts.node(1);
-    var unused = hosts.on(1).move(SHARD, 1, 4);
+    var _ = hosts.on(1).move(SHARD, 1, 4);
     hosts.runUntil(() -> source.status().membership().isVoter(4));
     hosts.crash(4);
     assertThat(hosts.failureOf(hosts.on(1).cancelMove(SHARD)))

@@ -20,7 +20,7 @@ class OperatorSlipsTest {
 
   private void halt(long host, long writer) {
     hosts.await(hosts.on(host).replica(SHARD)).machine().isBroken = true;
-    var unused = hosts.on(writer).client(SHARD).propose(new Leases.Add(1));
+    var _ = hosts.on(writer).client(SHARD).propose(new Leases.Add(1));
     hosts.run(3_000);
   }
 
@@ -113,7 +113,7 @@ class OperatorSlipsTest {
   @Test
   void aCancellationKeepsATargetThatIsTheOnlyHealthyReplica() {
     halt(1, 2);
-    var unused = hosts.on(2).drain(3);
+    var _ = hosts.on(2).drain(3);
     hosts.run(15_000);
     var second = hosts.await(hosts.on(2).replica(SHARD)).machine();
     second.isBroken = true;

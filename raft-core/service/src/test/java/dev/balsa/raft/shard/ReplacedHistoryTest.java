@@ -110,7 +110,7 @@ class ReplacedHistoryTest {
             deliver.run();
           }
         });
-    var unused = hosts.on(1).move(SHARD, 3, 1);
+    var _ = hosts.on(1).move(SHARD, 3, 1);
     hosts.runUntil(() -> hosts.node(4).status().membership().contains(1));
     hosts.run(500);
     hosts.crash(4);

@@ -436,7 +436,7 @@ class ShardBackupTest {
     if (isHalted) {
       own.machine().isBroken = true;
       other.machine().isBroken = true;
-      var unused = TypedClient.of(Leases.COMMANDS, own.node()).propose(new Leases.Add(1));
+      var _ = TypedClient.of(Leases.COMMANDS, own.node()).propose(new Leases.Add(1));
       hosts.runUntil(() -> own.node().haltedEntry().isPresent());
       hosts.machines =
           version ->
@@ -517,7 +517,7 @@ class ShardBackupTest {
     for (int steps = 1; steps < 200; steps += 1 + steps / 2) {
       hosts = new Hosts();
       Backup backup = backUpAndWrite();
-      var unused = hosts.on(1).move(8, 4, 2);
+      var _ = hosts.on(1).move(8, 4, 2);
       for (int i = 0; i < steps; i++) {
         hosts.step();
       }
@@ -714,7 +714,7 @@ class ShardBackupTest {
   @Test
   void interruptedReplacementLeavesTheOldLogItsSnapshot() throws IOException {
     Backup backup = backUpAndWrite();
-    var unused = hosts.on(3).restore(8, backup, Set.of(), REPLACING);
+    var _ = hosts.on(3).restore(8, backup, Set.of(), REPLACING);
     hosts.runUntil(() -> hosts.running.get(3L).find(8).isEmpty());
     hosts.disks.get(3L).refuseAllocations(true);
     hosts.runUntil(() -> !hosts.disks.get(3L).snapshots().keptIntact().isEmpty());

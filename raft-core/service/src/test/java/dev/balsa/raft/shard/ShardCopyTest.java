@@ -246,7 +246,7 @@ class ShardCopyTest {
         wasCopy ? Reason.LOST : Reason.INVALID,
         "shard 8");
 
-    var unused = hosts.on(4).restore(COPY, own, Set.of());
+    var _ = hosts.on(4).restore(COPY, own, Set.of());
     hosts.runUntil(this::isAnnounced);
     hosts.restart(4);
     hosts.run(5_000);
@@ -263,7 +263,7 @@ class ShardCopyTest {
   @Test
   void anInterruptedCopyIsLostAndSaysHowToFinishIt() throws IOException {
     Backup backup = begin();
-    var unused = copy(4, backup);
+    var _ = copy(4, backup);
     hosts.runUntil(this::isAnnounced);
     hosts.restart(4);
     hosts.run(5_000);
@@ -307,7 +307,7 @@ class ShardCopyTest {
 
   private void interruptCopy(long host, Backup backup) {
     long earlier = hosts.on(1).cluster.catalog().inventory(COPY).configuration().id().index();
-    var unused = copy(host, backup);
+    var _ = copy(host, backup);
     hosts.runUntil(
         () -> hosts.on(1).cluster.catalog().inventory(COPY).configuration().id().index() > earlier);
     hosts.restart(host);
@@ -356,7 +356,7 @@ class ShardCopyTest {
 
   @Test
   void theHostThatStoresACopySeesItAdvance() throws IOException {
-    var unused = copy(4, begin());
+    var _ = copy(4, begin());
     hosts.runUntil(() -> hosts.on(4).unfinishedCopies().containsKey(COPY));
     hosts.step();
     hosts.monotonicErrors.put(4L, 1_000L);
@@ -374,7 +374,7 @@ class ShardCopyTest {
     connectAll();
     assertThat(hosts.problems()).map(Problem::kind).containsExactly(ProblemKind.SHARD_LOST);
 
-    var unused = hosts.on(4).restore(COPY, own, Set.of());
+    var _ = hosts.on(4).restore(COPY, own, Set.of());
     hosts.runUntil(this::isAnnounced);
     assertThat(hosts.problems()).map(Problem::kind).containsExactly(ProblemKind.SHARD_LOST);
     assertThat(hosts.on(1).unfinishedCopies()).isEmpty();
@@ -543,7 +543,7 @@ class ShardCopyTest {
     long shard = isRestore ? SHARD : COPY;
     hosts.await(hosts.on(1).delete(SHARD));
     hosts.run(5_000);
-    var unused = isRestore ? hosts.on(2).restore(SHARD, backup, Set.of()) : copy(2, backup);
+    var _ = isRestore ? hosts.on(2).restore(SHARD, backup, Set.of()) : copy(2, backup);
     hosts.runUntil(
         () ->
             hosts.running.get(2L).find(shard).filter(node -> node.servingTerm() != 0).isPresent());

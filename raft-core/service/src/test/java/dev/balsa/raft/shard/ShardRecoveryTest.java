@@ -125,7 +125,7 @@ class ShardRecoveryTest {
     RaftNode<?> source = hosts.await(hosts.on(1).replica(8)).node();
     crash(3);
     RecoveryPlan plan = hosts.await(hosts.on(4).planRecovery(8, 0));
-    var unused = hosts.on(4).recover(plan);
+    var _ = hosts.on(4).recover(plan);
     hosts.runUntil(() -> source.status().membership().isSoleVoter(1));
     crash(4);
     assertReady(8, 20, 1L);
@@ -167,7 +167,7 @@ class ShardRecoveryTest {
     RaftNode<?> source = hosts.await(hosts.on(1).replica(8)).node();
     crash(3, 4);
     RecoveryPlan plan = hosts.await(hosts.on(2).planRecovery(8, 1));
-    var unused = hosts.on(2).recover(plan);
+    var _ = hosts.on(2).recover(plan);
     hosts.runUntil(() -> source.status().membership().isSoleVoter(1));
     LongStream.range(0, steps).forEach(step -> hosts.step());
     crash(1, 2);
@@ -226,7 +226,7 @@ class ShardRecoveryTest {
     var replicas =
         Arrays.stream(on).mapToObj(host -> hosts.await(hosts.on(host).replica(8))).toList();
     replicas.forEach(each -> each.machine().isBroken = true);
-    var unused = TypedClient.of(Leases.COMMANDS, replicas.get(0).node()).propose(new Leases.Add(1));
+    var _ = TypedClient.of(Leases.COMMANDS, replicas.get(0).node()).propose(new Leases.Add(1));
     hosts.run(3_000);
     replicas.forEach(each -> each.machine().isBroken = false);
     return replicas.get(0).node();

@@ -71,7 +71,7 @@ class ShardsTest {
     int steps = hosts.runUntil(hosts.on(2).move(SHARD, 1, 4)::isDone);
     for (long at = victim; at < steps; at += 7) {
       Hosts run = withData();
-      var unused = run.on(2).move(SHARD, 1, 4);
+      var _ = run.on(2).move(SHARD, 1, 4);
       LongStream.range(0, at).forEach(step -> run.step());
       run.restart(victim);
       run.await(run.on(3).move(SHARD, 1, 4));
@@ -255,7 +255,7 @@ class ShardsTest {
   void theShardOutlivesBothItsDeadSourceAndItsTarget() {
     hosts.crash(1);
     hosts.run(5_000);
-    var unused = hosts.on(2).move(SHARD, 1, 4);
+    var _ = hosts.on(2).move(SHARD, 1, 4);
     RaftNode<?> leader = hosts.node(hosts.leader());
     hosts.runUntil(() -> leader.status().membership().isVoter(4));
     hosts.crash(4);
@@ -274,7 +274,7 @@ class ShardsTest {
     if (isOnlyStored) {
       hosts.restart(4);
     }
-    var unused = hosts.on(2).move(SHARD, 1, 4);
+    var _ = hosts.on(2).move(SHARD, 1, 4);
     hosts.run(8_000);
     assertThat(hosts.await(hosts.on(2).info(SHARD)).problem()).startsWith("host 4: ");
     assertThat(hosts.await(hosts.on(2).cancelMove(SHARD)).deleting()).isEmpty();
@@ -297,7 +297,7 @@ class ShardsTest {
         TypedClient.of(Leases.COMMANDS, nodes.get(0)).proposeOnce("key", new Leases.Add(8)));
     UNMOVED.forEach(hosts::restart);
     assertFails(hosts.on(1).adopt(99, Set.of(4L)), Reason.INVALID, "name its members");
-    var unused = hosts.on(1).adopt(99, Set.of(1L, 2L));
+    var _ = hosts.on(1).adopt(99, Set.of(1L, 2L));
     hosts.run(20_000);
     assertThat(hosts.await(hosts.on(1).info(99)).problem()).contains("has members [1, 2, 3]");
     hosts.await(hosts.on(1).adopt(99, FIRST));

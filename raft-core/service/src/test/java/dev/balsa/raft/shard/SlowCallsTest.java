@@ -55,7 +55,7 @@ class SlowCallsTest {
   @Test
   void eachTypeHasItsCountAndTimeWithoutRetriesAndTheCatalog() {
     var client = hosts.on(1).client(Hosts.SHARD);
-    var unused = client.propose(new Leases.Add(3));
+    var _ = client.propose(new Leases.Add(3));
     var unusedGrant = client.propose(new Leases.Grant(100_000));
     hosts.await(client.proposeOnce("key", new Leases.Add(4)));
     hosts.await(client.proposeOnce("key", new Leases.Add(4)));

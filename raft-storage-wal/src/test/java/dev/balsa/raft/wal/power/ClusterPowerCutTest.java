@@ -35,18 +35,18 @@ class ClusterPowerCutTest {
   }
 
   private void command() {
-    var unused = propose(IN_DOUBT);
+    var _ = propose(IN_DOUBT);
   }
 
   /** Their records are too long for the trailer's copy. */
   private void manyCommands() {
     for (int i = 0; i < 200; i++) {
-      var unused = propose("one of many " + i);
+      var _ = propose("one of many " + i);
     }
   }
 
   private void change(MembershipChange change) {
-    var unused = cluster.member(1).node.changeMembership(change);
+    var _ = cluster.member(1).node.changeMembership(change);
   }
 
   private Runnable write(String kind) {
@@ -341,7 +341,7 @@ class ClusterPowerCutTest {
         List.of(
             new LastWrite(cluster.member(1).disk, true),
             new LastWrite(cluster.member(2).disk, true));
-    var unused =
+    var _ =
         cluster
             .member(1)
             .node
@@ -381,7 +381,7 @@ class ClusterPowerCutTest {
             assertThat(ticks++).isLessThan(25 * TIMEOUT);
             cluster.pass();
             if (cluster.hasLeader()) {
-              var unused = cluster.leader().node.propose(Tally.command(IN_DOUBT));
+              var _ = cluster.leader().node.propose(Tally.command(IN_DOUBT));
             }
           }
         }

@@ -69,7 +69,7 @@ public final class PacedFrames extends ChannelInboundHandlerAdapter {
       throw new MalformedMessageException("the peer sends marks and does not read their echoes");
     }
     hasEchoes = true;
-    var unused =
+    var _ =
         ctx.write(
             ctx.alloc().buffer(Integer.BYTES + 1).writeInt(1).writeByte(MARK), ctx.voidPromise());
   }

@@ -64,7 +64,7 @@ public record ChannelTypes(ChannelFactory<Channel> client, ChannelFactory<Server
         Channel probe = types.server.newChannel();
         ChannelFuture registered = group.register(probe).awaitUninterruptibly();
         if (registered.isSuccess()) {
-          var unused = probe.close();
+          var _ = probe.close();
           return types;
         }
         failure.addSuppressed(registered.cause());

@@ -52,20 +52,17 @@ final class ChangeMessages {
 
   private static Wire.ChangeStep.Builder write(Step step) {
     Wire.ChangeStep.Builder out = Wire.ChangeStep.newBuilder().setId(step.id());
-    if (step instanceof MembershipChange.AddVoter add) {
-      return write(add.member(), out).setKind(ADD_VOTER);
-    } else if (step instanceof MembershipChange.AddLearner add) {
-      return write(add.member(), out).setKind(ADD_LEARNER);
-    } else if (step instanceof MembershipChange.Promote) {
-      return out.setKind(PROMOTE);
-    } else if (step instanceof MembershipChange.Demote) {
-      return out.setKind(DEMOTE);
-    } else if (step instanceof MembershipChange.Remove) {
-      return out.setKind(REMOVE);
-    } else if (step instanceof MembershipChange.UpdateContext update) {
-      return out.setKind(UPDATE_CONTEXT).setContext(update.context());
-    }
-    return out.setKind(SET_PRIORITY).setPriority(((MembershipChange.SetPriority) step).priority());
+    return switch (step) {
+      case MembershipChange.AddVoter add -> write(add.member(), out).setKind(ADD_VOTER);
+      case MembershipChange.AddLearner add -> write(add.member(), out).setKind(ADD_LEARNER);
+      case MembershipChange.Promote _ -> out.setKind(PROMOTE);
+      case MembershipChange.Demote _ -> out.setKind(DEMOTE);
+      case MembershipChange.Remove _ -> out.setKind(REMOVE);
+      case MembershipChange.UpdateContext update ->
+          out.setKind(UPDATE_CONTEXT).setContext(update.context());
+      case MembershipChange.SetPriority set ->
+          out.setKind(SET_PRIORITY).setPriority(set.priority());
+    };
   }
 
   private static Wire.ChangeStep.Builder write(Member member, Wire.ChangeStep.Builder out) {

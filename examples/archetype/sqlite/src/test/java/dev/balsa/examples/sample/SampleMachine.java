@@ -87,21 +87,13 @@ public final class SampleMachine extends JdbcMachine<Command, Result> implements
 
   @Override
   protected Result apply(Command command, long index) {
-    if (command instanceof Restock restock) {
-      return restock(restock.item(), restock.quantity());
-    }
-    if (command instanceof Reserve reserve) {
+    return switch (command) {
+      case Restock restock -> restock(restock.item(), restock.quantity());
       // A command's log index is unique and the same on all members, so it makes a good id.
-      return reserve(index, reserve.item(), reserve.quantity());
-    }
-    if (command instanceof Ship ship) {
-      return ship(ship.reservationId());
-    }
-    if (command instanceof Cancel cancel) {
-      return cancel(cancel.reservationId());
-    }
-    // The quick search sends every type of command, so it finds a missing branch.
-    throw new IllegalStateException("apply has no branch for " + command);
+      case Reserve reserve -> reserve(index, reserve.item(), reserve.quantity());
+      case Ship ship -> ship(ship.reservationId());
+      case Cancel cancel -> cancel(cancel.reservationId());
+    };
   }
 
   @Override
@@ -121,17 +113,15 @@ public final class SampleMachine extends JdbcMachine<Command, Result> implements
 
   /** Answers a query. Only one member runs it, so it must not write. */
   Result answer(Query query) {
-    if (query instanceof GetStock get) {
-      checkItem(get.item());
-      return stock(get.item());
-    }
-    if (query instanceof ListStock list) {
-      return stockPage(list.afterItem());
-    }
-    if (query instanceof GetReservation get) {
-      return reservation(get.reservationId());
-    }
-    throw new IllegalStateException("answer has no branch for " + query);
+    return switch (query) {
+      case GetStock get -> {
+        checkItem(get.item());
+        yield stock(get.item());
+      }
+      case ListStock list -> stockPage(list.afterItem());
+      case GetReservation get -> reservation(get.reservationId());
+      case GetTotals _ -> throw new IllegalStateException("QUERIES runs this as a report");
+    };
   }
 
   /** Its lambda runs on another thread, so it uses only the reader. */

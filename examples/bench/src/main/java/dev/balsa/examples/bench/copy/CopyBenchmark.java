@@ -98,9 +98,9 @@ public final class CopyBenchmark {
     long rows = megabytes * 1_000_000L / Rows.ROW_BYTES;
     for (long key = 0; key < rows; key += ROWS_PER_COMMAND) {
       int count = (int) Math.min(ROWS_PER_COMMAND, rows - key);
-      var unused = client.execute(SHARD, new Rows.Write(key, count)).join();
+      var _ = client.execute(SHARD, new Rows.Write(key, count)).join();
     }
-    var unused = client.execute(NEIGHBOR, new Rows.Write(0, 1)).join();
+    var _ = client.execute(NEIGHBOR, new Rows.Write(0, 1)).join();
   }
 
   private void measureRunning(
@@ -189,7 +189,7 @@ public final class CopyBenchmark {
     }
     keep(cluster, 0);
     for (int part = 0; part < Rows.PARTS; part++) {
-      var unused = client.execute(SHARD + part, new Rows.Write(part, 1)).join();
+      var _ = client.execute(SHARD + part, new Rows.Write(part, 1)).join();
     }
     add("pause of a division into four, s", secondsSince(start));
   }
@@ -206,7 +206,7 @@ public final class CopyBenchmark {
           () -> {
             cluster.start(1, "--restore-from=" + backup, "--cluster-token=restore-1");
             try (var client = cluster.newClient()) {
-              var unused = client.execute(SHARD, new Rows.Write(0, 1)).join();
+              var _ = client.execute(SHARD, new Rows.Write(0, 1)).join();
             }
           };
       measure("restore-from", cluster, restore);

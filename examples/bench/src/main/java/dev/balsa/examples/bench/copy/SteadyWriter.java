@@ -27,7 +27,7 @@ final class SteadyWriter implements AutoCloseable {
     long slowest = 0;
     for (long key = 0; !isStopped; key++) {
       long start = System.nanoTime();
-      var unused = client.execute(shard, new Rows.Write(key, 1)).join();
+      var _ = client.execute(shard, new Rows.Write(key, 1)).join();
       slowest = Math.max(slowest, System.nanoTime() - start);
       LockSupport.parkNanos(PAUSE_NANOS);
     }

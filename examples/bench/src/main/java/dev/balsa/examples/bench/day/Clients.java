@@ -126,7 +126,7 @@ final class Clients implements AutoCloseable {
 
   private <T> void track(
       ClientKind client, int step, CompletableFuture<T> call, Consumer<T> check) {
-    var unused =
+    var _ =
         call.thenAccept(check)
             .whenComplete(
                 (none, failure) -> {
@@ -138,7 +138,7 @@ final class Clients implements AutoCloseable {
   }
 
   private void watch(int key) {
-    var unused =
+    var _ =
         watchers
             .watch(new Counters.Value(key))
             .forEach(Runnable::run, value -> onWatched(key, value), this::onWatchFailure)

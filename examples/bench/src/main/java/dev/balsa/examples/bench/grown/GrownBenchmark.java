@@ -104,7 +104,7 @@ public final class GrownBenchmark implements AutoCloseable {
     members[follower].close();
     Thread.sleep(setup.period.toMillis() / 2);
     for (int i = 1; i < MEMBERS; i++) {
-      var unused = members[(follower + i) % MEMBERS].ask("snapshot");
+      var _ = members[(follower + i) % MEMBERS].ask("snapshot");
     }
     cluster.start(follower);
     long start = System.nanoTime();

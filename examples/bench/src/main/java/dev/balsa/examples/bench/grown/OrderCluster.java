@@ -73,7 +73,7 @@ final class OrderCluster implements Closeable {
     }
     try (var client = newClient(Duration.ofMinutes(5))) {
       // After a command, the founding adds no entry that only some members could have.
-      var unused = client.execute(new Orders.Place(UUID.randomUUID(), 0)).get(5, TimeUnit.MINUTES);
+      var _ = client.execute(new Orders.Place(UUID.randomUUID(), 0)).get(5, TimeUnit.MINUTES);
     } catch (ExecutionException | TimeoutException e) {
       throw new BenchException("the members do not serve: " + e);
     }

@@ -40,7 +40,7 @@ final class OrderLoad implements AutoCloseable {
     int customer = random.nextInt(Orders.CUSTOMERS);
     long number = sent.incrementAndGet();
     if (mix == OrderMix.READS && number % ORDERS_PER_READ == 0) {
-      var unused =
+      var _ =
           client
               .query(new Orders.Balance(customer))
               .exceptionally(failure -> failedReads.incrementAndGet());
@@ -67,7 +67,7 @@ final class OrderLoad implements AutoCloseable {
     long start = System.nanoTime();
     while (System.nanoTime() - start < time.toNanos()) {
       places.acquire();
-      var unused = send().thenRun(places::release);
+      var _ = send().thenRun(places::release);
     }
     places.acquire(outstanding);
     return (sent.get() - before) * 1e9 / (System.nanoTime() - start);
@@ -76,14 +76,14 @@ final class OrderLoad implements AutoCloseable {
   void start(double perSecond) {
     Runnable one =
         () -> {
-          var unused = send();
+          var _ = send();
         };
-    var unused = timer.scheduleAtFixedRate(one, 0, (long) (1e9 / perSecond), TimeUnit.NANOSECONDS);
+    var _ = timer.scheduleAtFixedRate(one, 0, (long) (1e9 / perSecond), TimeUnit.NANOSECONDS);
   }
 
   /** The slowest write since the last call. It waits for the writes that are still open. */
   double takeSlowestMillis() {
-    var unused = send().join();
+    var _ = send().join();
     return slowestNanos.getAndSet(0) / 1e6;
   }
 

@@ -65,12 +65,12 @@ public final class OrdersBenchmark implements AutoCloseable {
 
     if (postgres != null) {
       postgres.startFilled(orders);
-      var unused = postgres.saturate(16, setup.period);
+      var _ = postgres.saturate(16, setup.period);
     }
     for (OrderCluster cluster : clusters.values()) {
       cluster.startFilled(orders);
       for (int outstanding : List.of(256, 4)) {
-        var unused = measure(cluster, OrderMix.READS, outstanding, setup.warmUp.dividedBy(2));
+        var _ = measure(cluster, OrderMix.READS, outstanding, setup.warmUp.dividedBy(2));
       }
     }
     for (int round = 0; round < setup.rounds; round++) {
@@ -101,11 +101,11 @@ public final class OrdersBenchmark implements AutoCloseable {
       throws IOException, InterruptedException {
     // Another leader would run code that its JVM has not compiled.
     for (MemberJvm member : cluster.members) {
-      var unused = member.ask("lead", 1);
+      var _ = member.ask("lead", 1);
     }
     try (var client = cluster.newClient(Duration.ofSeconds(30));
         OrderLoad load = new OrderLoad(client, mix)) {
-      var unused = load.takeSlowestMillis(); // connects
+      var _ = load.takeSlowestMillis(); // connects
       double bytes = cluster.io("write_bytes");
       double calls = cluster.io("sysc");
       Map<String, Double> found = new LinkedHashMap<>();

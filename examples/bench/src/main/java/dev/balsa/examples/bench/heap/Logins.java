@@ -40,10 +40,10 @@ class Logins extends TypedStateMachine<Logins.Command, Boolean, Logins.State> im
   /** Returns whether the token was logged in before. */
   @Override
   protected Boolean apply(Command command, long index) {
-    if (command instanceof LogIn in) {
-      return put(in.token(), new Login(in.user(), now().plusSeconds(in.seconds())));
-    }
-    return remove(((LogOut) command).token());
+    return switch (command) {
+      case LogIn in -> put(in.token(), new Login(in.user(), now().plusSeconds(in.seconds())));
+      case LogOut out -> remove(out.token());
+    };
   }
 
   private boolean put(String token, Login login) {

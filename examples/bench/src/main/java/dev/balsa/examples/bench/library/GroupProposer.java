@@ -38,7 +38,7 @@ final class GroupProposer implements Proposer {
     return switch (mode) {
       case GROUPS -> isBalanced() ? this::propose : null;
       case FOLLOWER -> leaderships() == 0 ? this::propose : null;
-      case READS -> isLeader() ? unused -> nodes.get(0).read(() -> 0) : null;
+      case READS -> isLeader() ? _ -> nodes.get(0).read(() -> 0) : null;
       case LEASE_READS ->
           nodes.get(0).status().membership().leaseReads().isOn() ? request(Mode.READS) : null;
       default -> isLeader() ? this::propose : null;

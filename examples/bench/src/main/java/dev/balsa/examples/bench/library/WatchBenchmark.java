@@ -129,7 +129,7 @@ public final class WatchBenchmark {
         seen.set(key, -1);
         Watch<Long> watch = reader.watch((long) key);
         watches.add(watch);
-        var unused =
+        var _ =
             watch.forEach(
                 Runnable::run,
                 value -> {
@@ -168,7 +168,7 @@ public final class WatchBenchmark {
       long begin = System.nanoTime();
       do {
         idle.acquireUninterruptibly();
-        var unused =
+        var _ =
             put(ThreadLocalRandom.current().nextInt(keys))
                 .whenComplete(
                     (index, cause) -> {

@@ -30,7 +30,7 @@ final class Tally {
   /** Adds a call that was due so many milliseconds after the start. */
   synchronized void add(long dueMillis, CompletableFuture<Outcome> call) {
     open++;
-    var unused = call.thenAccept(outcome -> onEnded(dueMillis, outcome));
+    var _ = call.thenAccept(outcome -> onEnded(dueMillis, outcome));
   }
 
   private synchronized void onEnded(long dueMillis, Outcome outcome) {

@@ -130,7 +130,7 @@ public final class CheckBenchmark {
     do {
       idle.acquireUninterruptibly();
       long sent = System.nanoTime();
-      var unused =
+      var _ =
           client
               .propose(new RandomRows(ThreadLocalRandom.current().nextLong(keys), 1))
               .whenComplete(

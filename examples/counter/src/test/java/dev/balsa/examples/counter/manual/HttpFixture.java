@@ -24,7 +24,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -97,7 +96,7 @@ abstract class HttpFixture {
 
   /** The task ends with an exception when its socket closes. */
   private void inBackground(Callable<?> task) {
-    Future<?> unused = threads.submit(task);
+    var _ = threads.submit(task);
   }
 
   /** Starts a Bash script in the directory. The test's end kills it with its children. */

@@ -39,9 +39,11 @@ class HttpPagesTest extends HttpFixture {
   void aRejectionLooksAsInTheReference() throws Exception {
     assumeInstalled("curl");
     startAccount();
-    String call = "curl localhost:%s/commands/Change --json '{\"cents\": -1}' -H Idempotency-Key:a";
 
-    assertThat(run(call.formatted(port)))
+    assertThat(
+            run(
+                "curl localhost:%s/commands/Change --json '{\"cents\": -1}' -H Idempotency-Key:a"
+                    .formatted(port)))
         .isEqualToIgnoringWhitespace(block("docs/5-reference/http.md", "overdrawn"));
   }
 

@@ -113,7 +113,7 @@ public final class MachineConnection {
       case "createClob" -> SetterValues.newLargeObject(backend, Clob.class);
       case "nativeSQL" -> arguments[0];
       case "getMetaData" ->
-          Proxies.of(backend, DatabaseMetaData.class, (asked, unused) -> metadata(asked));
+          Proxies.of(backend, DatabaseMetaData.class, (asked, _) -> metadata(asked));
       default -> throw Proxies.unsupported(method);
     };
   }

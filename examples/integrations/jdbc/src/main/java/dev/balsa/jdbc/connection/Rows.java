@@ -73,16 +73,14 @@ public final class Rows {
   /** H2's own objects depend on the JVM's time zone, or on the open cursor. */
   private static @Nullable Object valueOf(ResultSet row, int column) throws SQLException {
     Object value = row.getObject(column);
-    if (value instanceof Timestamp) {
-      return row.getObject(column, LocalDateTime.class);
-    } else if (value instanceof Date) {
-      return row.getObject(column, LocalDate.class);
-    } else if (value instanceof Time) {
-      return row.getObject(column, LocalTime.class);
-    } else if (value instanceof Blob) {
-      return row.getBytes(column);
-    }
-    return value instanceof Clob ? row.getString(column) : value;
+    return switch (value) {
+      case Timestamp _ -> row.getObject(column, LocalDateTime.class);
+      case Date _ -> row.getObject(column, LocalDate.class);
+      case Time _ -> row.getObject(column, LocalTime.class);
+      case Blob _ -> row.getBytes(column);
+      case Clob _ -> row.getString(column);
+      case null, default -> value;
+    };
   }
 
   static Rows concat(List<Rows> parts) {

@@ -103,7 +103,7 @@ class FactsTest extends Shops {
     begin(first);
     cluster.stop(3);
     cluster.tick(40);
-    var unused = cluster.group(1).propose("fails in 1");
+    var _ = cluster.group(1).propose("fails in 1");
     cluster.until(() -> cluster.node(2).haltedEntry().isPresent());
     accept(hash(shop(11)));
     cluster.start(1, machine(shop(11)));

@@ -119,9 +119,10 @@ class KeptProbeTest {
   }
 
   private Build type(String inPackage, String name, String text) {
-    String source =
-        "package %s; public class %s implements Runnable { public void run() {} public String toString() { return \"%s\"; } }";
-    return builds.compile(source.formatted(inPackage, name, text));
+
+    return builds.compile(
+        "package %s; public class %s implements Runnable { public void run() {} public String toString() { return \"%s\"; } }"
+            .formatted(inPackage, name, text));
   }
 
   private Build provider(String inPackage, String name, String text) {

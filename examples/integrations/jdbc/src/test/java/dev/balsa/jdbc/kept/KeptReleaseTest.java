@@ -226,7 +226,7 @@ class KeptReleaseTest extends Shops {
   void aRewindChecksNoHashButNeedsCodeForTheBackupsVersion() throws IOException {
     deploy(first);
     cluster.write(1, "a");
-    var unused = cluster.backUp();
+    var _ = cluster.backUp();
     cluster.write(1, "b");
     long last = cluster.await(cluster.group(1).propose("c")).index();
     cluster.tick(10);

@@ -157,7 +157,7 @@ class KeptShardsTest extends Shops {
     cluster.run(Duration.ofSeconds(5));
     start(3, shop(11));
     cluster.run(Duration.ofSeconds(5));
-    var unused = hosts.get(1L).move(7, 2, 3);
+    var _ = hosts.get(1L).move(7, 2, 3);
     assertWrongBuildOnHost3();
 
     start(3, first);

@@ -277,7 +277,7 @@ class WrongBuildTest extends Shops {
   @Test
   void aHaltedGroupTakesTheHotfixThatTheSettingNames() throws IOException {
     begin();
-    var unused = cluster.group(1).propose("fails in 1");
+    var _ = cluster.group(1).propose("fails in 1");
     cluster.until(() -> cluster.node(3).haltedEntry().isPresent());
     cluster.close();
     accept(shop(12));

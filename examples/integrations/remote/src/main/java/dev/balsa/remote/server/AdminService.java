@@ -497,7 +497,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
     } catch (RuntimeException e) {
       result = CompletableFuture.failedFuture(e);
     }
-    var unused =
+    var _ =
         result.whenComplete(
             (value, failure) -> {
               if (failure == null) {

@@ -142,7 +142,7 @@ final class GrpcConnection extends Http2FrameListenerDecorator {
       connection.open(from);
       var timer =
           connection.loop().scheduleWithFixedDelay(() -> onSecond(from), 1, 1, TimeUnit.SECONDS);
-      var unused = from.channel().closeFuture().addListener(closed -> timer.cancel(false));
+      var _ = from.channel().closeFuture().addListener(closed -> timer.cancel(false));
     }
     super.onSettingsRead(from, settings);
   }
@@ -190,14 +190,12 @@ final class GrpcConnection extends Http2FrameListenerDecorator {
     for (String name : trailers.keys()) {
       response.set(name, trailers.get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER)));
     }
-    var unused =
-        grpc.encoder().writeHeaders(channel, stream, response, 0, true, channel.newPromise());
+    var _ = grpc.encoder().writeHeaders(channel, stream, response, 0, true, channel.newPromise());
     reset(channel, stream);
   }
 
   private void reset(ChannelHandlerContext channel, int stream) {
-    var unused =
-        grpc.resetStream(channel, stream, Http2Error.NO_ERROR.code(), channel.newPromise());
+    var _ = grpc.resetStream(channel, stream, Http2Error.NO_ERROR.code(), channel.newPromise());
     channel.flush();
   }
 

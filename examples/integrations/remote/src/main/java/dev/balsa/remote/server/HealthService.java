@@ -96,7 +96,7 @@ final class HealthService extends HealthGrpc.HealthImplBase {
     if (pollsLeft == 0 || readiness.isCaughtUp() || !Readiness.serves(main)) {
       answer.run();
     } else {
-      var unused =
+      var _ =
           loop.schedule(
               () -> afterCatchUp(loop, pollsLeft - 1, answer), POLL_MILLIS, TimeUnit.MILLISECONDS);
     }

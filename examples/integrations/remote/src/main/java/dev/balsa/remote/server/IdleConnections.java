@@ -34,7 +34,7 @@ final class IdleConnections {
     }
     ChannelHandlerContext first = longest.channel.pipeline().firstContext();
     if (first != null) { // it may have closed meanwhile
-      var unused = first.close();
+      var _ = first.close();
     }
     return true;
   }

@@ -43,7 +43,7 @@ public record LocalGroups(
     for (long id : new TreeSet<>(host.runningGroups())) {
       host.find(id).ifPresent(nodes::add);
     }
-    return nodes;
+    return List.copyOf(nodes);
   }
 
   public RaftNode<?> node(long group) {

@@ -154,7 +154,7 @@ final class ServerWatches {
     WatchRequest watch = request.getWatch();
     Q query = calls.queries().decode(watch.getQuery(), "QUERY_FAILED");
 
-    var unused =
+    var _ =
         stuck
             .addLookup(calls.groups().main(), calls.replicas().apply(request.getShard()))
             .thenCompose(

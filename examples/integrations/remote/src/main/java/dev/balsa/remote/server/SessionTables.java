@@ -50,7 +50,7 @@ final class SessionTables {
               + node.group()
               + " has no session table, because its state machine is not typed");
     }
-    var unused = merge(SessionLimits.DEFAULT, changes); // refuses a value that is out of range
+    var _ = merge(SessionLimits.DEFAULT, changes); // refuses a value that is out of range
     @SuppressWarnings("unchecked") // every typed machine returns Applied
     var client = TypedClient.of(Codec.BYTES, (RaftNode<Applied<Object>>) node);
     // After a read, because a replica that lags would bring older limits back.

@@ -18,7 +18,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * A new key with a self-signed certificate (RFC 5280, section 4.1), for the handshake of {@link
- * PortWarmUp}. Java 17 has no public API that issues one.
+ * PortWarmUp}. The JDK has no public API that issues one.
  */
 @NullMarked
 record ThrowawayCertificate(PrivateKey key, X509Certificate certificate) {

@@ -68,7 +68,7 @@ final class ClusterScenario {
     List<Long> longest =
         replicas.stream()
             .map(IdMachine::ids)
-            .max(Comparator.comparing(List::size))
+            .max(Comparator.comparingInt(List::size))
             .orElse(List.of());
     for (IdMachine replica : replicas) {
       List<Long> ids = replica.ids();

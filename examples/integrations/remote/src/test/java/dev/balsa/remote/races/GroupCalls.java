@@ -71,7 +71,7 @@ final class GroupCalls {
   @CanIgnoreReturnValue
   CompletableFuture<?> capture(RaftNode<?> node) {
     var capture = node.capture();
-    var unused =
+    var _ =
         capture.thenAccept(
             image -> {
               try {
@@ -84,15 +84,14 @@ final class GroupCalls {
   }
 
   private CompletableFuture<?> read(String name, long floor, CompletableFuture<Long> read) {
-    var unused = read.thenAccept(count -> run.check(count >= floor, name + " is stale"));
+    var _ = read.thenAccept(count -> run.check(count >= floor, name + " is stale"));
     return calls.add(name, read);
   }
 
   private CompletableFuture<?> command(
       String name, Function<Add, CompletableFuture<Applied<Long>>> send) {
     CompletableFuture<Applied<Long>> future = calls.command(name, send);
-    var unused =
-        future.thenAccept(applied -> acknowledged.accumulateAndGet(applied.value(), Math::max));
+    var _ = future.thenAccept(applied -> acknowledged.accumulateAndGet(applied.value(), Math::max));
     return future;
   }
 }

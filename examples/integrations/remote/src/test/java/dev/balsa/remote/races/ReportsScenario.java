@@ -26,7 +26,7 @@ final class ReportsScenario {
       Run run, TypedGroup<?, ?, ?> group, boolean isEndless) {
     CompletableFuture<Boolean> report =
         group.report(machine -> ((Function<Boolean, Report<Boolean>>) machine).apply(isEndless));
-    var unused =
+    var _ =
         report.thenAccept(isSame -> run.check(isSame, "a report sees another state than its read"));
     return run.calls.add("report", report);
   }
@@ -45,7 +45,7 @@ final class ReportsScenario {
       TypedMachine<Long, Long> rows = newMachine();
       var group = TypedGroup.of(host.group(1, rows), rows);
       group.execute(0L).get();
-      var unused = report(run, group, true);
+      var _ = report(run, group, true);
       Callers callers =
           new Callers(
               run,

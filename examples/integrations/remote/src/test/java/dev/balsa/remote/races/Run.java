@@ -116,7 +116,7 @@ final class Run {
   /** Returns whether the future ends in time, with a result or a failure. */
   static boolean ends(CompletableFuture<?> future, Duration time) throws InterruptedException {
     CountDownLatch ended = new CountDownLatch(1);
-    var unused = future.whenComplete((value, failure) -> ended.countDown());
+    var _ = future.whenComplete((value, failure) -> ended.countDown());
     return ended.await(time.toNanos(), TimeUnit.NANOSECONDS);
   }
 }

@@ -24,7 +24,7 @@ class HealthServiceTest extends RemoteFixture {
           isApplying.complete(true);
           mayApply.join();
         };
-    var unused = client(host.address).propose(1L);
+    var _ = client(host.address).propose(1L);
     isApplying.get();
 
     var health =

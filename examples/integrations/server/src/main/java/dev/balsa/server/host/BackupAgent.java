@@ -107,7 +107,7 @@ final class BackupAgent {
     try {
       BackupFolder folder = currentFolder();
       watch.check(folder);
-      var unused = reach.update(folder);
+      var _ = reach.update(folder);
     } catch (IOException | RuntimeException e) {
       LOG.debug("cannot inspect {}", plan.directory(), e);
     }
@@ -198,7 +198,7 @@ final class BackupAgent {
       LOG.warn("member {} deletes no backups while replicas differ; run balsa-admin status", self);
     } else {
       folder.prune(part, plan.keep(), oldestReached, reach::isAbandoned);
-      var unused = reach.update(folder);
+      var _ = reach.update(folder);
     }
   }
 

@@ -56,8 +56,7 @@ public final class BackupSchedule implements AutoCloseable {
       BackupAgent started = new BackupAgent(node, log, plan, space, node.clock());
       agent = started;
       long pollMillis = Math.min(1000, plan.intervalMillis() / 10);
-      var unused =
-          timer.scheduleWithFixedDelay(started::poll, 0, pollMillis, TimeUnit.MILLISECONDS);
+      var _ = timer.scheduleWithFixedDelay(started::poll, 0, pollMillis, TimeUnit.MILLISECONDS);
     }
   }
 

@@ -22,7 +22,7 @@ final class ClientAddress {
   static void publish(RaftNode<?> node, String address) {
     long self = node.self().id();
     // After a read, because a restarted member's own configuration may be out of date.
-    var unused =
+    var _ =
         node.read(Calls.uncounted(() -> node.status().membership()))
             .thenCompose(
                 current ->

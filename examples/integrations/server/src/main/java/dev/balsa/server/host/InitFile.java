@@ -51,7 +51,7 @@ final class InitFile {
             });
     var unusedChecks =
         timer.scheduleWithFixedDelay(() -> check(host), 0, CHECK_MILLIS, TimeUnit.MILLISECONDS);
-    var unused = host.terminated().whenComplete((done, failure) -> timer.shutdown());
+    var _ = host.terminated().whenComplete((done, failure) -> timer.shutdown());
   }
 
   private void check(RaftHost host) {
@@ -81,7 +81,7 @@ final class InitFile {
   private void order(RaftNode<?> main) {
     isOrdered = false;
     LOG.info("{} orders this member to found the cluster", file);
-    var unused = main.found(ORDER_TIME).whenComplete(this::report);
+    var _ = main.found(ORDER_TIME).whenComplete(this::report);
   }
 
   private void report(@Nullable Boolean isNew, @Nullable Throwable failure) {

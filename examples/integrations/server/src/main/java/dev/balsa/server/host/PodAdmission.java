@@ -50,8 +50,7 @@ public final class PodAdmission implements AutoCloseable {
     this.shards = shards;
     Pod self = host.pod;
     if (self != null) {
-      var unused =
-          timer.scheduleWithFixedDelay(() -> scan(self), 0, INTERVAL_SECONDS, TimeUnit.SECONDS);
+      var _ = timer.scheduleWithFixedDelay(() -> scan(self), 0, INTERVAL_SECONDS, TimeUnit.SECONDS);
     }
   }
 
@@ -90,7 +89,7 @@ public final class PodAdmission implements AutoCloseable {
   private boolean isWaiting(Pod self, String address) {
     try {
       // Most of these pods do not exist, and the transport would warn of each unknown name.
-      var unused =
+      var _ =
           names.resolve(address.substring(0, address.lastIndexOf(':')).replaceAll("[\\[\\]]", ""));
       // A volume that is left from another cluster must not become a member that never answers.
       return transport.ask(address).clusterId() == transport.ask(self.address()).clusterId();

@@ -178,7 +178,7 @@ public final class SettingsReader {
       Matcher curly = CURLY_QUOTES.matcher(entry.getValue());
       String text = Syntax.unquoted(curly.matches() ? curly.group(1) : entry.getValue());
       if (Settings.isApp(entry.getKey())) {
-        appTexts.compute(Setting.plain(entry.getKey()), (unused, earlier) -> text);
+        appTexts.compute(Setting.plain(entry.getKey()), (_, earlier) -> text);
         continue;
       }
       Name name = known(entry.getKey());
@@ -242,8 +242,7 @@ public final class SettingsReader {
   private void chooseFreePorts() {
     for (Setting setting : List.of(MEMBERS, PEER_BIND, REMOTE_BIND)) {
       if (setting != MEMBERS || members().size() == 1) {
-        texts.computeIfPresent(
-            setting, (unused, text) -> ListenAddress.withFreePort(text).orElse(text));
+        texts.computeIfPresent(setting, (_, text) -> ListenAddress.withFreePort(text).orElse(text));
       }
     }
   }

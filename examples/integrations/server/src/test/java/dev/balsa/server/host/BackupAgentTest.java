@@ -489,7 +489,7 @@ class BackupAgentTest {
   void aHaltedMemberKeepsItsBackupsAndBecomesOverdue() throws Exception {
     Member member = sole();
     List<Path> good = List.of(member.backUp(), member.backUp());
-    var unused = member.server.group().propose(HALTS);
+    var _ = member.server.group().propose(HALTS);
     await(() -> member.node.haltedEntry().isPresent());
     member.pollAfter(3 * HOUR);
     assertThat(list(member.folder())).hasSameElementsAs(good);

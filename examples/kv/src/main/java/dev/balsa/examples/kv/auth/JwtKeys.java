@@ -109,18 +109,17 @@ record JwtKeys(@Nullable Key signing, Key verifying) {
 
   private static SubjectPublicKeyInfo publicKeyOf(PrivateKeyInfo info) throws IOException {
     AsymmetricKeyParameter secret = PrivateKeyFactory.createKey(info);
-    AsymmetricKeyParameter known;
-    if (secret instanceof RSAPrivateCrtKeyParameters rsa) {
-      known = new RSAKeyParameters(false, rsa.getModulus(), rsa.getPublicExponent());
-    } else if (secret instanceof ECPrivateKeyParameters ec) {
-      known =
-          new ECPublicKeyParameters(
-              ec.getParameters().getG().multiply(ec.getD()), ec.getParameters());
-    } else if (secret instanceof Ed25519PrivateKeyParameters edwards) {
-      known = edwards.generatePublicKey();
-    } else {
-      throw new IOException("priv-key is not an RSA, EC or Ed25519 key");
-    }
+
+    AsymmetricKeyParameter known =
+        switch (secret) {
+          case RSAPrivateCrtKeyParameters rsa ->
+              new RSAKeyParameters(false, rsa.getModulus(), rsa.getPublicExponent());
+          case ECPrivateKeyParameters ec ->
+              new ECPublicKeyParameters(
+                  ec.getParameters().getG().multiply(ec.getD()), ec.getParameters());
+          case Ed25519PrivateKeyParameters edwards -> edwards.generatePublicKey();
+          default -> throw new IOException("priv-key is not an RSA, EC or Ed25519 key");
+        };
     return SubjectPublicKeyInfoFactory.createSubjectPublicKeyInfo(known);
   }
 

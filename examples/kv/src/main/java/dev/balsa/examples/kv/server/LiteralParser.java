@@ -132,7 +132,7 @@ public class LiteralParser extends CommandLine {
   /** picocli would read an empty value and "null" as false, without asking the converter. */
   private void checkBoolean(String setting, String value) {
     try {
-      var unused = truthValue(value);
+      var _ = truthValue(value);
     } catch (TypeConversionException e) {
       ParameterException error = new ParameterException(this, setting + ": " + e.getMessage(), e);
       throw namingVariables(error);

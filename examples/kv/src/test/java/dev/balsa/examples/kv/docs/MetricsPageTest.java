@@ -48,7 +48,7 @@ class MetricsPageTest {
         List<String> exported =
             awaitValue(
                 () -> {
-                  var unused =
+                  var _ =
                       MaintenanceGrpc.newBlockingStub(channel)
                           .status(StatusRequest.getDefaultInstance());
                   return scrapeTypes(member);

@@ -298,7 +298,7 @@ class ListenersAndLimitsTest {
 
     KvMember member = start("a", "--feature-gates=AllAlpha=true");
     // The first read waits for the first commit, after which the setting is changed.
-    var unused = leaseReadsAfterARead(member);
+    var _ = leaseReadsAfterARead(member);
     double before = leaseReadsAfterARead(member);
     for (int i = 0; i < 10; i++) {
       assertThat(leaseReadsAfterARead(member)).isEqualTo(before);

@@ -105,33 +105,33 @@ record ServiceModel(
   }
 
   Step<ServiceModel, Reply> step(Op op) {
-    if (op instanceof Put put) {
-      return put(put.key, put.value, put.lease);
-    } else if (op instanceof UserPut put) {
-      KvError refusal = auth.refusal(put.password);
-      return refusal == null ? put(put.key, put.value, 0) : reply(refusal);
-    } else if (op instanceof UserRead read) {
-      return reply(auth.tokenRefusal(read.password));
-    } else if (op instanceof Lock lock) {
-      String key = lockKey(lock.lease);
-      return keys.containsKey(key) ? reply(null) : put(key, "", lock.lease);
-    } else if (op instanceof Delete delete) {
-      Map<String, StoredKey> left = new HashMap<>(keys);
-      left.remove(delete.key);
-      return with(left, leases);
-    } else if (op instanceof Compact compact) {
-      return compact(compact.revision);
-    } else if (op instanceof Grant grant) {
-      return exists(grant.lease) ? reply(KvError.LEASE_EXISTS) : renew(grant.lease);
-    } else if (op instanceof Renew renew) {
-      return exists(renew.lease) ? renew(renew.lease) : reply(null);
-    } else if (op instanceof Revoke revoke) {
-      return exists(revoke.lease) ? revoke(revoke.lease) : reply(KvError.LEASE_NOT_FOUND);
-    } else if (op instanceof Expire expire) {
-      boolean isCurrent = leases.generations.getOrDefault(expire.lease, 0L) == expire.generation;
-      return isCurrent ? revoke(expire.lease) : reply(null);
-    }
-    return changeAuth(op);
+    return switch (op) {
+      case Put put -> put(put.key, put.value, put.lease);
+      case UserPut put -> {
+        KvError refusal = auth.refusal(put.password);
+        yield refusal == null ? put(put.key, put.value, 0) : reply(refusal);
+      }
+      case UserRead read -> reply(auth.tokenRefusal(read.password));
+      case Lock lock -> {
+        String key = lockKey(lock.lease);
+        yield keys.containsKey(key) ? reply(null) : put(key, "", lock.lease);
+      }
+      case Delete delete -> {
+        Map<String, StoredKey> left = new HashMap<>(keys);
+        left.remove(delete.key);
+        yield with(left, leases);
+      }
+      case Compact compact -> compact(compact.revision);
+      case Grant grant -> exists(grant.lease) ? reply(KvError.LEASE_EXISTS) : renew(grant.lease);
+      case Renew renew -> exists(renew.lease) ? renew(renew.lease) : reply(null);
+      case Revoke revoke ->
+          exists(revoke.lease) ? revoke(revoke.lease) : reply(KvError.LEASE_NOT_FOUND);
+      case Expire expire -> {
+        boolean isCurrent = leases.generations.getOrDefault(expire.lease, 0L) == expire.generation;
+        yield isCurrent ? revoke(expire.lease) : reply(null);
+      }
+      default -> changeAuth(op);
+    };
   }
 
   private Step<ServiceModel, Reply> changeAuth(Op op) {

@@ -148,7 +148,7 @@ final class NodeOutput {
 
   /** Runs the action once the process has sent a message to a peer. It must not block. */
   void onFirstPeerMessage(Runnable action) {
-    var unused = firstPeerMessage.thenRun(action);
+    var _ = firstPeerMessage.thenRun(action);
   }
 
   /** Whether the process has replied to any client. */

@@ -79,7 +79,7 @@ final class KafkaConsumers {
       reasons.add(
           "a final list_committed_offsets failed, so a lost commit cannot be ruled out; repeat it until it succeeds");
     }
-    return reasons;
+    return List.copyOf(reasons);
   }
 
   private static boolean isType(String type, Operation<ObjectNode, ObjectNode> one) {

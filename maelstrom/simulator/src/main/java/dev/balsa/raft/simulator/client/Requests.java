@@ -82,7 +82,7 @@ public final class Requests {
         });
     at.runOrHold(
         () -> {
-          var unused =
+          var _ =
               request
                   .get()
                   .handle(

@@ -96,7 +96,7 @@ final class ShardWaiters {
       startNanos = nanos();
       Object key = chance.oneIn(2) ? "count" : this;
       call = node.readWhen(key, run.state()::count, this::accepts, timeout);
-      var unused = call.whenComplete(this::onEnded);
+      var _ = call.whenComplete(this::onEnded);
       probeLater();
       return firstAnswer;
     }
@@ -146,7 +146,7 @@ final class ShardWaiters {
     }
 
     private void probeLater() {
-      var unused =
+      var _ =
           node.after(world.options().tick().multipliedBy(PROBE_TICKS))
               .whenComplete(
                   (none, refused) -> {

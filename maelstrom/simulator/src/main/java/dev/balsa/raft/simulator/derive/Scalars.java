@@ -141,16 +141,14 @@ final class Scalars {
   byte[] neighbor(String type, byte[] value) throws IOException {
     int step = any(1, -1);
     Object decoded = CODECS.get(ordinary(type, "").getClass()).decode(value);
-    if (decoded instanceof Long number) {
-      return encode(number + step);
-    } else if (decoded instanceof Integer number) {
-      return encode(number + step);
-    } else if (decoded instanceof BigDecimal number) {
-      return encode(number.add(BigDecimal.valueOf(step, number.scale())));
-    } else if (decoded instanceof Instant time) {
-      return encode(time.plusMillis(step));
-    }
-    return decoded instanceof Duration time ? encode(time.plusMillis(step)) : value;
+    return switch (decoded) {
+      case Long number -> encode(number + step);
+      case Integer number -> encode(number + step);
+      case BigDecimal number -> encode(number.add(BigDecimal.valueOf(step, number.scale())));
+      case Instant time -> encode(time.plusMillis(step));
+      case Duration time -> encode(time.plusMillis(step));
+      default -> value;
+    };
   }
 
   static boolean isNumber(String type) {

@@ -67,7 +67,7 @@ public final class FoundingOperator {
     // Some orders end in the middle of their election.
     long nanos = chance.between(cluster.timeouts(1), cluster.timeouts(12));
     cluster.trace().note("order", machine.id(), "group " + waiting.get().group());
-    var unused = waiting.get().found(Duration.ofNanos(nanos));
+    var _ = waiting.get().found(Duration.ofNanos(nanos));
     machine.later(nanos, () -> onStarted(machine, host));
   }
 

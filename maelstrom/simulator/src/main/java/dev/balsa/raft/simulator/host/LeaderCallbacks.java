@@ -89,7 +89,7 @@ public final class LeaderCallbacks {
     }
     boolean isDeposed = node.readyTerm() != lastTerm;
     timer = node.after(PERIOD);
-    var unused = timer.thenRun(() -> watch(node, isDeposed));
+    var _ = timer.thenRun(() -> watch(node, isDeposed));
   }
 
   public void onTerminated() {
@@ -105,7 +105,7 @@ public final class LeaderCallbacks {
       LongFunction<CompletableFuture<Indexed<R>>> inTerm) {
     long term = lastTerm;
     CompletableFuture<Indexed<R>> result = inTerm.apply(term);
-    var unused =
+    var _ =
         result.thenAccept(
             applied ->
                 replica.check(

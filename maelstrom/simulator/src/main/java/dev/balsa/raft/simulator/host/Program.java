@@ -49,7 +49,7 @@ public abstract class Program implements NodeListener {
     LeaderCallbacks callbacks = process.leadership(group);
     RaftNode<?> node = host().find(group).orElse(null);
     if (node != null && !callbacks.hasLed()) {
-      var unused = node.terminated().whenComplete((done, failure) -> callbacks.onTerminated());
+      var _ = node.terminated().whenComplete((done, failure) -> callbacks.onTerminated());
     }
     process.onLeaderReady(group, term, lastApplied(group));
   }
@@ -69,9 +69,11 @@ public abstract class Program implements NodeListener {
     if (callback.equals("onLeaderReady")
         || state == NodeState.RUNNING
         || state == NodeState.REMOVED) {
-      String what = "group %s: NodeListener.%s threw: %s";
+
       onFatal(
-          new IllegalStateException(what.formatted(group, callback, cause.getMessage()), cause));
+          new IllegalStateException(
+              "group %s: NodeListener.%s threw: %s".formatted(group, callback, cause.getMessage()),
+              cause));
     }
   }
 

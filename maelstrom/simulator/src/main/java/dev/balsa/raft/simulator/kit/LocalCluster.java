@@ -133,7 +133,7 @@ public final class LocalCluster<C, R, M extends TypedMachine<C, R>> implements A
       restart(id);
     }
     for (long id = 1; id <= size; id++) {
-      var unused = read(id, machine -> true);
+      var _ = read(id, machine -> true);
     }
   }
 

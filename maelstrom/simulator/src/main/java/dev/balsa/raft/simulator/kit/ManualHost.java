@@ -108,7 +108,7 @@ final class ManualHost {
                 + " s; if it waits for a timer, call advance first");
       }
       try {
-        var unused = work.tryAcquire(1, TimeUnit.MILLISECONDS);
+        var _ = work.tryAcquire(1, TimeUnit.MILLISECONDS);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new IllegalStateException("the wait was interrupted", e);

@@ -327,7 +327,7 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
           return runQuery(query, machine);
         };
     CompletableFuture<T> waiter = node().readWhen(read, condition, timeout);
-    var unused = waiter.whenComplete((answer, refusal) -> begun.complete(true));
+    var _ = waiter.whenComplete((answer, refusal) -> begun.complete(true));
     await(begun);
     return waiter;
   }
@@ -511,7 +511,7 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
         .runUntil(
             () -> failure != null || future.isDone(),
             () -> {
-              var unused = node().readLocally(() -> true);
+              var _ = node().readLocally(() -> true);
             });
     requireNoFailure();
     try {
@@ -533,7 +533,7 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
     }
     warnings.maybeFail(AssertionError::new);
     warnings.print();
-    var unused = warnings.drain();
+    var _ = warnings.drain();
   }
 
   private Run<R, M> open() throws IOException {

@@ -102,20 +102,22 @@ final class EarlierValues {
       if (content == null || content instanceof Boolean || depth > MAX_DEPTH) {
         return;
       }
-      if (content instanceof Optional<?> optional) {
-        add(isResult, slot, optional.orElse(null), depth + 1);
-      } else if (content instanceof Map<?, ?> map) {
-        for (Object key : firstElements(map.keySet())) {
-          add(isResult, slot, key, depth + 1);
+      switch (content) {
+        case Optional<?> optional -> add(isResult, slot, optional.orElse(null), depth + 1);
+        case Map<?, ?> map -> {
+          for (Object key : firstElements(map.keySet())) {
+            add(isResult, slot, key, depth + 1);
+          }
+          add(isResult, slot, sorted(map.values()).toList(), depth);
         }
-        add(isResult, slot, sorted(map.values()).toList(), depth);
-      } else if (content instanceof Collection<?> collection) {
-        firstElements(collection).forEach(element -> add(isResult, slot, element, depth + 1));
-      } else {
-        Origin origin = new Origin(call.command.getClass(), isResult, slot, content.getClass());
-        values.add(new Value(call.source, origin, content));
-        if (content instanceof Record) {
-          addComponents(isResult, content, depth + 1);
+        case Collection<?> collection ->
+            firstElements(collection).forEach(element -> add(isResult, slot, element, depth + 1));
+        default -> {
+          Origin origin = new Origin(call.command.getClass(), isResult, slot, content.getClass());
+          values.add(new Value(call.source, origin, content));
+          if (content instanceof Record) {
+            addComponents(isResult, content, depth + 1);
+          }
         }
       }
     }

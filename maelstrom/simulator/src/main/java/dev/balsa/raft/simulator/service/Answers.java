@@ -39,19 +39,17 @@ public final class Answers {
   }
 
   private static @Nullable List<?> partsOf(@Nullable Object value) {
-    if (value instanceof Record) {
-      return Arrays.stream(value.getClass().getRecordComponents())
-          .map(each -> Optional.ofNullable(Values.component(value, each.getName())))
-          .toList();
-    } else if (value instanceof Optional<?> optional) {
-      return optional.stream().toList();
-    } else if (value instanceof Map<?, ?> map) {
-      return partsOf(map.entrySet());
-    } else if (value instanceof Map.Entry<?, ?> entry) {
-      return Arrays.asList(entry.getKey(), entry.getValue());
-    } else if (value instanceof Set<?> set) {
-      return set.stream().sorted(Comparator.comparing(Values::text)).toList();
-    }
-    return value instanceof Collection<?> collection ? new ArrayList<>(collection) : null;
+    return switch (value) {
+      case Record record ->
+          Arrays.stream(record.getClass().getRecordComponents())
+              .map(each -> Optional.ofNullable(Values.component(record, each.getName())))
+              .toList();
+      case Optional<?> optional -> optional.stream().toList();
+      case Map<?, ?> map -> partsOf(map.entrySet());
+      case Map.Entry<?, ?> entry -> Arrays.asList(entry.getKey(), entry.getValue());
+      case Set<?> set -> set.stream().sorted(Comparator.comparing(Values::text)).toList();
+      case Collection<?> collection -> new ArrayList<>(collection);
+      case null, default -> null;
+    };
   }
 }

@@ -196,7 +196,7 @@ final class Difference {
           continue;
         }
         try {
-          var unused = field.trySetAccessible(); // if not, get throws
+          var _ = field.trySetAccessible(); // if not, get throws
           String name = path.isEmpty() ? field.getName() : path + "." + field.getName();
           compare(name, field.get(expected), field.get(actual));
         } catch (IllegalAccessException e) {

@@ -74,7 +74,7 @@ public final class ReadCheck {
         control.nowMillis() + delay,
         () -> {
           try {
-            var unused = query.call();
+            var _ = query.call();
           } catch (Exception | AssertionError expected) {
             // The test did not ask at this time, so only the query's effect matters.
           }

@@ -48,14 +48,11 @@ public final class Twin {
   /** The name of the warning that only a twin can give. */
   public static final String SPLIT_WARNING = "state() differs after a restore";
 
-  private static final String SPLIT =
-      "At %s, a restored machine holds the same data, but its state() differs. Most likely state() copies a HashMap, HashSet or PriorityQueue into a list or an array, or its codec writes one unsorted. The machine calls requireEqualState(), so a state check will report a member that has restarted as diverged.\nSort the list in state(), declare the component as a Map or Set with a derived codec, or keep the data in a LinkedHashMap or TreeMap.";
   private static final String OUTSIDE_INPUT =
       "apply depends on something outside the state, such as the local clock, a random number, a static field or the order of a hash table";
   private static final String UNSEEN_LOSS =
       "a restore changes a collection's class or comparator, the order of ties in a PriorityQueue, or a field that is not compared, such as a transient one or a Random";
-  private static final String STALE =
-      "apply or onTime has left %s inconsistent with the saved state at %s: %s. If restoreState rebuilds this field, as it does an index or a total, look there for a stale or missing update. Otherwise state() or restoreState copies only a part of it";
+
   private static final String INCONSISTENT =
       "; or apply has left the fields inconsistent, such as with a stale entry in an index";
   private static final String NOT_CLEARED =
@@ -210,7 +207,7 @@ public final class Twin {
   /** Requires the reference's state of a machine that has applied the same entries in a host. */
   public void requireSameState(TypedMachine<?, ?> hosted) {
     TwinMachine machine = new TwinMachine(hosted);
-    var unused = view(machine); // a snapshot must succeed
+    var _ = view(machine); // a snapshot must succeed
     requireSameState(
         machine,
         "in the machine under test",
@@ -357,7 +354,11 @@ public final class Twin {
   }
 
   private void warnOfSplit() {
-    warnings.accept(Warning.ofFault(SPLIT_WARNING, SPLIT.formatted(step)));
+    warnings.accept(
+        Warning.ofFault(
+            SPLIT_WARNING,
+            "At %s, a restored machine holds the same data, but its state() differs. Most likely state() copies a HashMap, HashSet or PriorityQueue into a list or an array, or its codec writes one unsorted. The machine calls requireEqualState(), so a state check will report a member that has restarted as diverged.\nSort the list in state(), declare the component as a Map or Set with a derived codec, or keep the data in a LinkedHashMap or TreeMap."
+                .formatted(step)));
   }
 
   private String explain(List<Place> places) {
@@ -371,7 +372,8 @@ public final class Twin {
         "a restore changes %s from %s to %s"
             .formatted(place.path(), place.expected(), place.actual());
     if (!place.isOrder() && isRestored(place.path())) {
-      return STALE.formatted(place.path(), differsSince.getOrDefault(place.path(), step), fact);
+      return "apply or onTime has left %s inconsistent with the saved state at %s: %s. If restoreState rebuilds this field, as it does an index or a total, look there for a stale or missing update. Otherwise state() or restoreState copies only a part of it"
+          .formatted(place.path(), differsSince.getOrDefault(place.path(), step), fact);
     }
     return place.isOrder()
         ? "an order is lost: %s. Copy it with an ordered type, such as LinkedHashMap, in both state() and restoreState; Map.copyOf, Set.copyOf and hash tables lose it"

@@ -64,19 +64,20 @@ public final class Values {
   }
 
   private void addLines(String path, @Nullable Object value, List<String> lines) {
-    if (value instanceof Record && FIELDS.get(value.getClass()).isPresent()) {
-      for (Field field : FIELDS.get(value.getClass()).orElseThrow()) {
-        addLines(path + "." + field.getName(), read(field, value), lines);
+    switch (value) {
+      case Record record when FIELDS.get(record.getClass()).isPresent() -> {
+        for (Field field : FIELDS.get(record.getClass()).orElseThrow()) {
+          addLines(path + "." + field.getName(), read(field, record), lines);
+        }
       }
-    } else if (value instanceof Map<?, ?> map) {
-      addLines(path, map.entrySet(), lines);
-    } else if (value instanceof Collection<?> collection) {
-      List<String> elements = elements(collection);
-      for (int i = 0; i < elements.size(); i++) {
-        lines.add(path + (isUnordered(collection) ? ": " : "[" + i + "]: ") + elements.get(i));
+      case Map<?, ?> map -> addLines(path, map.entrySet(), lines);
+      case Collection<?> collection -> {
+        List<String> elements = elements(collection);
+        for (int i = 0; i < elements.size(); i++) {
+          lines.add(path + (isUnordered(collection) ? ": " : "[" + i + "]: ") + elements.get(i));
+        }
       }
-    } else {
-      lines.add(path + ": " + print(value));
+      case null, default -> lines.add(path + ": " + print(value));
     }
   }
 

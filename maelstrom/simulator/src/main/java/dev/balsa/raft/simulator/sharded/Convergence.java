@@ -65,7 +65,7 @@ record Convergence(Deployment<?> world, List<Long> created, int version) {
         checkHost(server.program(), catalog, problems);
       }
     }
-    return problems;
+    return List.copyOf(problems);
   }
 
   /** A restore can undo the newest configuration that was ever committed, so ask each replica. */

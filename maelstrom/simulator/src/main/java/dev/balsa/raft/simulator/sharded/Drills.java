@@ -290,7 +290,7 @@ public final class Drills {
     if (random.oneIn(2)) {
       host.retire();
     } else {
-      var unused = host.unmount();
+      var _ = host.unmount();
     }
   }
 
@@ -376,7 +376,7 @@ public final class Drills {
     long shard = operator.createAndUse(hosts);
     onLost(hosts.subList(0, 1));
     requireTouched(shard);
-    var unused = hosts.get(0).unmount();
+    var _ = hosts.get(0).unmount();
   }
 
   /** After a backup, all hosts of a shard get new disks. At most one of them is a founder. */
@@ -393,7 +393,7 @@ public final class Drills {
     backups.take();
     onLost(hosts);
     for (Server<?> host : hosts) {
-      var unused = host.unmount();
+      var _ = host.unmount();
     }
     // The workload moves the catalog's votes, so these hosts may have held its quorum. Only a
     // working catalog can record a shard as lost, or restore it, so the catalog comes first.

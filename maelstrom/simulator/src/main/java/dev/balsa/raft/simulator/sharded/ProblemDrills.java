@@ -139,7 +139,7 @@ public final class ProblemDrills {
       default -> {
         lost.add(next);
         drills.onLost(lost);
-        var unused = next.unmount();
+        var _ = next.unmount();
       }
     }
   }
@@ -158,7 +158,7 @@ public final class ProblemDrills {
 
   public void replaceDisk() {
     drills.onLost(List.of(victim));
-    var unused = victim.unmount();
+    var _ = victim.unmount();
     advice.expect(ProblemKind.REPAIRING);
   }
 
@@ -205,7 +205,7 @@ public final class ProblemDrills {
       advice.remounts.put(founder.id(), running.contains(founder) ? remount : founder::retire);
       founder.switchOn();
     }
-    var unused = world.await(world.timeouts(100), () -> !world.orders().isDue());
+    var _ = world.await(world.timeouts(100), () -> !world.orders().isDue());
     world.passMillis(3_000);
     running.forEach(Server::switchOn);
     advice.expect(ProblemKind.TWO_FOUNDINGS);

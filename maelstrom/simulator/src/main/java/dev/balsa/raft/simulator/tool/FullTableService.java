@@ -57,7 +57,7 @@ public class FullTableService extends SessionService {
         SessionLimits usual = limitsIn(term);
         // Too few sessions in one term, and too few bytes in the next such term.
         SessionLimits small = term % 4 == 0 ? usual.withMaxSessions(2) : usual.withMaxBytes(300);
-        var unused =
+        var _ =
             TypedClient.of(Codec.BYTES, replica.node()).changeLimits(term % 2 == 0 ? small : usual);
         if (term % 2 == 0) {
           raiseLater(replica.node(), term);
@@ -68,7 +68,7 @@ public class FullTableService extends SessionService {
 
   /** Tries until it succeeds, or another leader is responsible. */
   private static void raiseLater(RaftNode<Applied<Long>> node, long term) {
-    var unused =
+    var _ =
         node.after(FULL_TIME)
             .thenCompose(none -> TypedClient.of(Codec.BYTES, node).changeLimits(limitsIn(term)))
             .whenComplete(

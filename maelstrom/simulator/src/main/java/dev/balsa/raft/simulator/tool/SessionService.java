@@ -80,7 +80,7 @@ public class SessionService
     return new NodeListener() {
       @Override
       public void onLeaderReady(long group, long term) {
-        var unused = TypedClient.of(Codec.BYTES, replica.node()).changeLimits(limitsIn(term));
+        var _ = TypedClient.of(Codec.BYTES, replica.node()).changeLimits(limitsIn(term));
       }
     };
   }

@@ -52,8 +52,7 @@ class LostShardDrillTest {
       run.setUp(1);
       run.begin(1_000, (cluster, source) -> null);
 
-      var unused =
-          Drills.drill(LostShardDrillTest::loseShardAndCatalog).begin(run.cluster(), random);
+      var _ = Drills.drill(LostShardDrillTest::loseShardAndCatalog).begin(run.cluster(), random);
 
       assertThat(run.cluster().verdict().violation()).isNull();
       assertThat(run.events())

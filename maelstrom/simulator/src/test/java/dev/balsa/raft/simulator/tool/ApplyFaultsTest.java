@@ -14,11 +14,11 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.LongStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -34,7 +34,7 @@ class ApplyFaultsTest {
   private static String[] strikes(List<String> kinds, long seed) {
     List<String> strikes = new ArrayList<>();
     long at = 1_000_000_000;
-    for (String kind : Stream.concat(kinds.stream(), kinds.stream()).toList()) {
+    for (String kind : Collections.nCopies(2, kinds).stream().flatMap(List::stream).toList()) {
       strikes.add("%s %s 800000000 %s".formatted(kind, at, seed * 100 + strikes.size()));
       at += 2_000_000_000L / kinds.size();
     }

@@ -220,7 +220,7 @@ class DurableServiceTest {
                 count -> new Ledger.Entry(sequence, count));
           }
 
-          /** Keeps the default time to live, which outlasts the retries. */
+          /* Keeps the default time to live, which outlasts the retries. */
           @Override
           public NodeListener onStart(Replica<TypedLedger, Applied<Long>> replica) {
             return NodeListener.NONE;

@@ -22,8 +22,6 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class CleanStopHash {
-  private static final String REFUSAL =
-      "this build replays the commands from index %s to %s with other results than the last build has given its clients. Start the last build again. Then let the new one change its rules only from a new application version on. If the new results are intended, or only reworded, start it once with --node.accept-release=%s. This member's data is kept (see docs/4-operate/runbook.md#another-build-replays-differently)";
 
   private final HostContext context;
   private final long group;
@@ -59,7 +57,8 @@ final class CleanStopHash {
     } else {
       machine.expect(
           new Effects(found.first(), found.last(), found.hash()),
-          REFUSAL.formatted(found.first(), found.last(), name));
+          "this build replays the commands from index %s to %s with other results than the last build has given its clients. Start the last build again. Then let the new one change its rules only from a new application version on. If the new results are intended, or only reworded, start it once with --node.accept-release=%s. This member's data is kept (see docs/4-operate/runbook.md#another-build-replays-differently)"
+              .formatted(found.first(), found.last(), name));
     }
   }
 

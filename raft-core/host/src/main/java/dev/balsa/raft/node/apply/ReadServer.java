@@ -176,7 +176,7 @@ public final class ReadServer {
    */
   Throwable blame(Throwable thrown) {
     // A database that suspects a full disk asks for a commit, which reports the fault if it fails.
-    var unused = commitForReads();
+    var _ = commitForReads();
     return health.suspension().isReported()
         ? new RefusedException(health.suspension().refusal())
         : thrown;

@@ -86,7 +86,7 @@ public final class WaiterGuard implements GroupPart {
     // A later waiter has a barrier of its own.
     List<Waiter<?>> affected = waiters.all();
     CompletableFuture<Long> passed = new CompletableFuture<>();
-    var unused =
+    var _ =
         passed.whenComplete(
             (index, failure) -> {
               if (failure != null) {
@@ -105,7 +105,7 @@ public final class WaiterGuard implements GroupPart {
 
   private void scheduleRenewal(Duration delay) {
     isRenewalScheduled = true;
-    var unused = waiters.after(delay, this::maybeRenew);
+    var _ = waiters.after(delay, this::maybeRenew);
   }
 
   private void maybeRenew() {

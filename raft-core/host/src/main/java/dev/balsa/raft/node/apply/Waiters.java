@@ -79,7 +79,7 @@ public final class Waiters {
       open.add(waiter);
     }
     CompletableFuture<Long> passed = new CompletableFuture<>();
-    var unused =
+    var _ =
         passed.whenComplete(
             (index, failure) -> {
               if (failure == null) {
@@ -108,7 +108,7 @@ public final class Waiters {
     }
     long elapsed = context.clock.nanoTime() - waiter.startNanos;
     waiter.timer = after(waiter.timeout.minusNanos(elapsed), () -> expire(waiter));
-    var unused = waiter.future.whenComplete((answer, failure) -> onEnded(waiter));
+    var _ = waiter.future.whenComplete((answer, failure) -> onEnded(waiter));
     onParked.run();
     if (!maybeEndAll()) {
       scheduleSlice();
@@ -133,7 +133,7 @@ public final class Waiters {
   /** Runs an action after a delay, or never if the group stops, which ends all waiters. */
   CompletableFuture<@Nullable Void> after(Duration delay, Runnable action) {
     CompletableFuture<@Nullable Void> timer = new CompletableFuture<>();
-    var unused = timer.thenRun(action);
+    var _ = timer.thenRun(action);
     var unusedRefusal =
         delays.add(Delays.Kind.INTERNAL, group.health(), group::isOut, delay, timer);
     return timer;
@@ -160,7 +160,7 @@ public final class Waiters {
     if (pause == 0) {
       group.applies().add(Task.of(this::runSlice));
     } else {
-      var unused = after(Duration.ofNanos(pause), this::onPaused);
+      var _ = after(Duration.ofNanos(pause), this::onPaused);
     }
   }
 

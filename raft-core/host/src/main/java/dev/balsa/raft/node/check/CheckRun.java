@@ -216,7 +216,7 @@ final class CheckRun {
     step = next;
     // A gate of its own, so that a group at its limit of requests is checked as well.
     RequestGate own = new RequestGate(1, entry.length);
-    var unused = own.maybeEnter(entry.length);
+    var _ = own.maybeEnter(entry.length);
     CompletableFuture<Object> applied = new CompletableFuture<>();
     Proposal<Object> proposal = new Proposal<>(own, entry, applied);
     proposal.isInternal = true;

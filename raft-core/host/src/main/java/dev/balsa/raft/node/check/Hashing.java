@@ -194,7 +194,7 @@ final class Hashing extends Task {
 
     private void pause(long nanos) throws IOException {
       try {
-        var unused = cancelled.await(nanos, TimeUnit.NANOSECONDS);
+        var _ = cancelled.await(nanos, TimeUnit.NANOSECONDS);
       } catch (InterruptedException e) {
         cancel();
         Thread.currentThread().interrupt();

@@ -61,16 +61,16 @@ public final class Addresses {
   public static MembershipChange normalized(MembershipChange change, Transport transport) {
     List<MembershipChange.Step> steps = new ArrayList<>();
     for (MembershipChange.Step step : change.steps()) {
-      if (step instanceof MembershipChange.AddVoter add) {
-        steps.add(new MembershipChange.AddVoter(normalized(add.member(), transport)));
-      } else if (step instanceof MembershipChange.AddLearner add) {
-        steps.add(new MembershipChange.AddLearner(normalized(add.member(), transport)));
-      } else if (step instanceof MembershipChange.UpdateContext update) {
-        steps.add(
-            new MembershipChange.UpdateContext(
-                update.id(), normalized(update.context(), transport)));
-      } else {
-        steps.add(step);
+      switch (step) {
+        case MembershipChange.AddVoter add ->
+            steps.add(new MembershipChange.AddVoter(normalized(add.member(), transport)));
+        case MembershipChange.AddLearner add ->
+            steps.add(new MembershipChange.AddLearner(normalized(add.member(), transport)));
+        case MembershipChange.UpdateContext update ->
+            steps.add(
+                new MembershipChange.UpdateContext(
+                    update.id(), normalized(update.context(), transport)));
+        default -> steps.add(step);
       }
     }
     return new MembershipChange(steps, change.expected(), change.explicitLeave());

@@ -82,7 +82,7 @@ public final class Reports {
       CompletableFuture<T> result,
       Function<Supplier<Runnable>, CompletableFuture<Runnable>> read) {
     CompletableFuture<Runnable> begun = read.apply(new Call<>(group, query, result));
-    var unused =
+    var _ =
         begun.whenComplete(
             (next, failure) -> {
               if (failure == null) {
@@ -154,7 +154,7 @@ public final class Reports {
     } else {
       snapshotWorker.apply(job.call.group).add(Task.of(job));
     }
-    var unused = job.call.result.whenComplete((answer, failure) -> job.maybeWithdraw());
+    var _ = job.call.result.whenComplete((answer, failure) -> job.maybeWithdraw());
   }
 
   private final class Job<T extends @Nullable Object> implements Runnable {
@@ -177,7 +177,7 @@ public final class Reports {
      * forever.
      */
     void pollLater(ScheduledExecutorService timer) {
-      var unused = timer.schedule(() -> poll(timer), POLL_MILLIS, TimeUnit.MILLISECONDS);
+      var _ = timer.schedule(() -> poll(timer), POLL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private void poll(ScheduledExecutorService timer) {

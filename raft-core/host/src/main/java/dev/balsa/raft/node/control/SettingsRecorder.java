@@ -130,7 +130,7 @@ public final class SettingsRecorder implements GroupPart {
     this.control = control;
     this.settings = control.settingsControl().orElseThrow();
     this.hooks = hooks;
-    var unused =
+    var _ =
         context.mode.onGroup(
             settings); // so that a group that starts next knows the mode of this one
     queries.answer(Topics.SETTINGS, this::onQuestion);

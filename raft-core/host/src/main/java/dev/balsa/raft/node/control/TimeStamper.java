@@ -151,7 +151,7 @@ public final class TimeStamper implements GroupPart {
     // Without a time entry they would run at the last term's time, which may be long past.
     QuorumClock known = knownTime(status);
     if (known != null) {
-      var unused = stamp(known); // what makes the core refuse it also refuses the commands
+      var _ = stamp(known); // what makes the core refuse it also refuses the commands
     }
     return known != null;
   }
@@ -199,7 +199,7 @@ public final class TimeStamper implements GroupPart {
     // Once per tick, so that a deadline that the machine never clears cannot flood the log.
     if (left <= 0 && stampTick != group.ticks()) {
       wake.run();
-      var unused = stamp(known); // if refused, the next tick tries again
+      var _ = stamp(known); // if refused, the next tick tries again
     }
     long nanos = TimeUnit.MILLISECONDS.toNanos(Math.min(left, QuorumClock.POLL_INTERVAL));
     return group.ticks() + Math.max(1, nanos / context.options.tick().toNanos());
@@ -247,7 +247,7 @@ public final class TimeStamper implements GroupPart {
     }
     // Otherwise a new group's first onTime would run under the rules of level 0.
     if (levels != null) {
-      var unused = levels.appendIfMissing(); // what makes the core refuse it also refuses the time
+      var _ = levels.appendIfMissing(); // what makes the core refuse it also refuses the time
     }
     boolean isBeforeRaise = control.hasNoTimerYet();
     byte[] entry =

@@ -52,7 +52,7 @@ public final class Flusher {
     pending = result;
     deadline = group.ticks() + patienceTicks();
     group.touch();
-    CompletableFuture<?> unused =
+    CompletableFuture<?> _ =
         result.whenComplete(
             (flushed, failure) ->
                 group.post(

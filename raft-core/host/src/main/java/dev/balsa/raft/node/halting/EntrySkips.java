@@ -348,7 +348,7 @@ public final class EntrySkips implements GroupPart {
   public void skip(long index, Set<Long> without, CompletableFuture<@Nullable Void> future) {
     // Not a group task, which would be dropped if the group stops.
     group.post(Task.of(() -> begin(index, without, future)));
-    var unused =
+    var _ =
         group
             .health()
             .terminated()

@@ -251,7 +251,7 @@ final class GroupStarter {
       long id, StateMachine<R> machine, GroupStart.Origin origin, Found found) throws IOException {
     machines.put(machine, Use.OWNED);
     MachineStart<R> state = new MachineStart<>(context, applyWorker, id, machine);
-    CompletableFuture<?> unused =
+    CompletableFuture<?> _ =
         state.health.terminated().whenComplete((none, cause) -> machines.remove(machine));
     Runnable removeFiles = fileRemoverOf(id, machine, origin, found);
     HostLoop loop = running.reserve();

@@ -199,7 +199,7 @@ public final class Host {
     Runnable closer = starter.closerOf(id, machine);
     CompletableFuture<GroupLoop<R>> started =
         operations.submit(id, operation -> starter.start(operation, machine, origin, mayReadmit));
-    CompletableFuture<?> unused = started.whenComplete((group, failure) -> closer.run());
+    CompletableFuture<?> _ = started.whenComplete((group, failure) -> closer.run());
     return started;
   }
 

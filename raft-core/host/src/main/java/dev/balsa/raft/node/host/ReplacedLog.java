@@ -45,7 +45,7 @@ final class ReplacedLog {
       }
       sink.commit();
     }
-    var unused = storage.snapshots().setAsideIntact(group, id);
+    var _ = storage.snapshots().setAsideIntact(group, id);
   }
 
   private static List<Entry> readIfIntact(LogEngine storage, long group, long index)

@@ -42,7 +42,7 @@ final class ReplacedSnapshot {
           e.toString());
       kept = snapshot.id();
     }
-    var unused = context.storage.snapshots().setAsideIntact(group, kept);
+    var _ = context.storage.snapshots().setAsideIntact(group, kept);
   }
 
   private static void requireOpen(HostContext context) {

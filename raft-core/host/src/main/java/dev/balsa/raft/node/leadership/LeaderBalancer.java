@@ -284,14 +284,14 @@ public final class LeaderBalancer {
    */
   private Comparator<Long> preference(Pool pool) {
     if (pools.size() == 1) {
-      return Comparator.comparing(host -> -pool.counts.getOrDefault(host, 0));
+      return Comparator.comparingInt(host -> -pool.counts.getOrDefault(host, 0));
     }
     long seed = 0;
     for (long host : pool.candidates.toArray()) {
       seed = mix(seed + host);
     }
     long poolSeed = seed;
-    return Comparator.comparing(host -> mix(poolSeed + host));
+    return Comparator.comparingLong(host -> mix(poolSeed + host));
   }
 
   /** Hosts of different releases and JVMs must compute the same value. */

@@ -91,7 +91,7 @@ public final class CallMeters implements Calls {
     if (group != catalogGroup) {
       long startNanos = clock.nanoTime();
       // Not whenComplete, which would build a stack trace for each failure.
-      var unused =
+      var _ =
           call.handle(
               (result, failure) -> {
                 if (failure != null && isThrownByQuery(kind, failure)) {

@@ -101,7 +101,7 @@ final class ChangeReceiver {
       return;
     }
     CompletableFuture<Membership> outcome = new CompletableFuture<>();
-    var unused =
+    var _ =
         outcome.whenComplete(
             (membership, failure) -> group.post(() -> onOutcome(message, membership, failure)));
     // Not the clients' gate: each member forwards one change at a time.

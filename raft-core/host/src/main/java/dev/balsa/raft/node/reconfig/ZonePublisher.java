@@ -149,7 +149,7 @@ public final class ZonePublisher implements GroupPart {
     turnEnd = group.ticks() + HostSettings.requestTicks(context.options);
     // The outcome is not needed: the next configuration shows whether to try again.
     CompletableFuture<Membership> outcome = new CompletableFuture<>();
-    var unused = outcome.whenComplete((next, failure) -> group.post(this::onOutcome));
+    var _ = outcome.whenComplete((next, failure) -> group.post(this::onOutcome));
     RequestGate gate = new RequestGate(1, 0);
     gate.maybeEnter(0);
     requests.add(new MembershipRequest(gate, MembershipRequest.Kind.FORWARD, needed, outcome));

@@ -240,7 +240,7 @@ public final class RecoveryService {
           CompletableFuture<?> tick = nextTick();
           open.put(id, this);
           silent.forEach(this::ask);
-          var unused = tick.whenComplete((none, failure) -> poll());
+          var _ = tick.whenComplete((none, failure) -> poll());
         }
       } catch (RuntimeException e) {
         result.completeExceptionally(

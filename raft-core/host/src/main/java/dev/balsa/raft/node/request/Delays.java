@@ -114,7 +114,7 @@ public final class Delays {
       updateDue();
     }
     // The caller may cancel or complete it.
-    var unused = future.whenComplete((result, failure) -> remove(delay));
+    var _ = future.whenComplete((result, failure) -> remove(delay));
     if (isFirst) {
       wakeLoop.run();
     }

@@ -87,7 +87,7 @@ final class OutcomeFile implements Closeable {
     /** Null if that entry was no command or raise. The index must never decrease. */
     @Nullable Outcome at(long index) throws IOException {
       while (left > 0 && (current == null || current.index() < index)) {
-        var unused = next();
+        var _ = next();
       }
       return current != null && current.index() == index ? current : null;
     }

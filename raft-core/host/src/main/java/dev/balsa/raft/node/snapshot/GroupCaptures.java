@@ -85,7 +85,7 @@ public final class GroupCaptures {
     } else if (durable != null) {
       CheckpointFiles.make(durable, files -> group.post(() -> capture.use(files)), capture::fail);
     } else {
-      var unused =
+      var _ =
           takeSnapshot
               .get()
               .whenComplete(
@@ -125,7 +125,7 @@ public final class GroupCaptures {
   }
 
   private void refuseAllAtEnd() {
-    var unused = group.health().terminated().whenComplete((none, cause) -> refuseAll(cause));
+    var _ = group.health().terminated().whenComplete((none, cause) -> refuseAll(cause));
   }
 
   private void refuseAll(@Nullable Throwable cause) {

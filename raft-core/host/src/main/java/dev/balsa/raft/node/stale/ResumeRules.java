@@ -32,7 +32,8 @@ final class ResumeRules {
   static final long TERM_GAP = 1 << 10;
 
   private static final Comparator<LogSummary> BY_LOG =
-      Comparator.comparing((LogSummary each) -> each.last().id()).thenComparing(LogSummary::commit);
+      Comparator.comparing((LogSummary each) -> each.last().id())
+          .thenComparingLong(LogSummary::commit);
 
   /** A peer's summary compared with this replica, and this replica's compared with the peer's. */
   record Pair(LogSummary peer, LogSummary own) {}

@@ -192,7 +192,7 @@ final class Watchdog {
    * host's readiness; the highest id is the catalog's, if there are shards.
    */
   private void probeApplyWorker() {
-    var unused =
+    var _ =
         host.runningGroups().stream()
             .max(Long::compare)
             .flatMap(host::find)

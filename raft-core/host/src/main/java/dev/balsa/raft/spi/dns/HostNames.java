@@ -174,6 +174,6 @@ public final class HostNames {
     }
     boolean prefersIpv6 = Boolean.getBoolean("java.net.preferIPv6Addresses");
     found.sort(Comparator.comparing(each -> (each instanceof Inet6Address) != prefersIpv6));
-    return found;
+    return List.copyOf(found);
   }
 }

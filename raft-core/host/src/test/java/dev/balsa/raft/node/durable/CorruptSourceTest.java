@@ -37,7 +37,7 @@ class CorruptSourceTest {
     corrupt = source.node.status().last().index() + 1;
     all.forEach(peer -> peer.held.add("apply"));
     for (String command : List.of("corrupt", "later")) {
-      var unused = cluster.leader().node.propose(Tally.command(command));
+      var _ = cluster.leader().node.propose(Tally.command(command));
       cluster.tick(2);
     }
     all.forEach(Peer::crash);
@@ -52,7 +52,7 @@ class CorruptSourceTest {
   /** The source has stored the order, and cannot take its snapshot. */
   private void crashDuring(RecoveryPlan plan) {
     source.held.add("snapshot");
-    var unused = source.host.recover(plan);
+    var _ = source.host.recover(plan);
     cluster.tick(80);
     assertThat(source.node.state()).isEqualTo(NodeState.RUNNING);
     assertThat(source.node.status().last().index()).isEqualTo(corrupt + 2);

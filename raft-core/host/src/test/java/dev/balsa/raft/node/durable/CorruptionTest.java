@@ -139,10 +139,10 @@ class CorruptionTest {
     switch (where) {
       case "apply" -> {
         cluster.expected.add("lost");
-        var unused = corrupt.node.propose(Tally.command("lost"));
+        var _ = corrupt.node.propose(Tally.command("lost"));
       }
       case "flush" -> {
-        var unused = corrupt.node.takeSnapshot();
+        var _ = corrupt.node.takeSnapshot();
       }
       case "checkpoint" -> behind.start();
       default -> corrupt.machine.context.reportFailure(badPage());

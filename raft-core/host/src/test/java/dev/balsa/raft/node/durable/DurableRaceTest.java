@@ -131,7 +131,7 @@ class DurableRaceTest {
     CompletableFuture<Long> compaction = leader.node.takeSnapshot();
     cluster.tick(1);
     Preemption.Action apply = hold(leader, "apply");
-    var unused = leader.node.propose(Tally.command("late"));
+    var _ = leader.node.propose(Tally.command("late"));
     cluster.tick(1);
     preemption.runToPoint(apply);
 
@@ -155,7 +155,7 @@ class DurableRaceTest {
     cluster.tickUntil(() -> calls.contains("checkpoint"));
     preemption.runToPoint(snapshots);
 
-    var unused = leader.host.stopGroup(1);
+    var _ = leader.host.stopGroup(1);
     preemption.runUntilBlocked(() -> cluster.tickUntil(() -> calls.contains("close")));
     preemption.resume();
 
@@ -169,7 +169,7 @@ class DurableRaceTest {
     DurableCluster.Peer peer = cluster.start(FileTally::new).leader();
     FileTally late = new FileTally();
     Preemption.Action snapshots = hold(peer, "snapshot");
-    var unused = peer.host.groupAsync(2, late, cluster.first());
+    var _ = peer.host.groupAsync(2, late, cluster.first());
     cluster.tick(1);
     Preemption.Action unusedLog = hold(peer, "log");
     snapshots.run();
@@ -216,7 +216,7 @@ class DurableRaceTest {
     DurableCluster cluster = new DurableCluster(root, 1);
     cluster.peer(1).wrapDisk = DurableRaceTest::closingSnapshots;
     DurableCluster.Peer peer = cluster.start(FileTally::new).leader();
-    var unused = peer.node.terminated().thenRun(() -> peer.held.add("log"));
+    var _ = peer.node.terminated().thenRun(() -> peer.held.add("log"));
     CompletableFuture<Void> deletion = peer.host.forceDeleteGroup(1);
     cluster.tickUntil(() -> peer.held.contains("log"));
     peer.host.shutdown();
@@ -250,7 +250,7 @@ class DurableRaceTest {
   private static void stopUntilCheckpointsAreDeleted(DurableCluster cluster) throws Exception {
     DurableCluster.Peer leader = cluster.leader();
     Preemption.Action unusedApply = hold(leader, "apply");
-    var unused = leader.host.stopGroup(1);
+    var _ = leader.host.stopGroup(1);
     cluster.tick(2 * NodeOptions.DEFAULTS.electionTicks());
     FileTrees.delete(leader.directory().resolve("checkpoints"));
   }

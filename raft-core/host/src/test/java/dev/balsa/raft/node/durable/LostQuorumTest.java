@@ -113,7 +113,7 @@ class LostQuorumTest {
     assertThat(plan.warnings()).singleElement().asString().contains("the database of host 2");
     assertThat(cluster.await(plan(1, 1)).warnings())
         .anyMatch(line -> line.startsWith("host 2 has entries"));
-    var unused = cluster.peer(2).host.recover(plan);
+    var _ = cluster.peer(2).host.recover(plan);
     cluster.tick(ticksUntilCrash);
     crash(2);
     restart(2);
@@ -233,7 +233,7 @@ class LostQuorumTest {
     RecoveryPlan plan = cluster.await(plan(1, 0));
     long end = plan.sourceReplica().last().index();
     source.held.add("snapshot");
-    var unused = source.host.recover(plan);
+    var _ = source.host.recover(plan);
     cluster.tickUntil(() -> source.node.status().appliedIndex() > end);
     source.crash();
     source.start(machines.get());

@@ -17,8 +17,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
 class AgentRunnerTest {
-  /** Reached only if an awakening is lost. */
-
   /**
    * Its work arrives at all the bad moments: when it has just looked for some in vain, the first
    * time or a later one, and at the latest when the thread is about to sleep.

@@ -62,7 +62,7 @@ final class ClassFile {
         at = readAttributes(at + 6, new ArrayList<>());
       }
     }
-    var unused = readAttributes(at, attributes);
+    var _ = readAttributes(at, attributes);
   }
 
   /** Null if the file is no class, which a resource with that ending may be. */
@@ -152,7 +152,7 @@ final class ClassFile {
       if (textAt(name).equals("<init>")) {
         addClassesIn(textAt(name + 2), names);
         List<Integer> own = new ArrayList<>();
-        var unused = readAttributes(name + 4, own);
+        var _ = readAttributes(name + 4, own);
         own.stream()
             .filter(at -> textAt(at).equals("Signature"))
             .forEach(at -> addClassesIn(textAt(at + 6), names));

@@ -183,7 +183,7 @@ public final class DeployedBuild implements Closeable {
           "this build differs from the running release in %s. To make it a new release, %s%s"
               .formatted(used.describeDifferences(running), keep, used.adviceOnLibraries(running)));
     } else if (carried != null) {
-      var unused = new KeptJars(carried, release, Files.createTempDirectory(scratch, "kept"));
+      var _ = new KeptJars(carried, release, Files.createTempDirectory(scratch, "kept"));
     }
   }
 

@@ -36,7 +36,7 @@ final class KeptLoader extends URLClassLoader {
       addURL(copy.toUri().toURL());
     }
     // This opens every jar, so that loading a class never depends on its file again.
-    var unused = Collections.list(findResources(ReleaseFile.NAME));
+    var _ = Collections.list(findResources(ReleaseFile.NAME));
   }
 
   /** False once the directory that has the copies is gone, as between two tests. */

@@ -90,6 +90,7 @@ final class OpenJars implements Closeable {
   }
 
   /** Adds the jar or folder that has this resource. */
+  @SuppressWarnings("deprecation") // only this constructor keeps a nested jar's URL handler
   void addOwnerOf(URL resource, String path) throws IOException {
     long segments = 1 + path.chars().filter(each -> each == '/').count();
     String tail = "(/META-INF/versions/\\d+)?(/[^/]+){" + segments + "}$";
@@ -152,6 +153,7 @@ final class OpenJars implements Closeable {
     }
   }
 
+  @SuppressWarnings("deprecation") // the JVM resolves Class-Path so, also names that no URI allows
   private void addFile(String root, URL url, File file) throws IOException {
     JarFile archive;
     try {

@@ -43,7 +43,7 @@ public final class Overrides {
   public boolean has(String method, Class<?>... parameters) {
     for (Class<?> each = type; each != null && each != base; each = each.getSuperclass()) {
       try {
-        var unused = each.getDeclaredMethod(method, parameters);
+        var _ = each.getDeclaredMethod(method, parameters);
         return true;
       } catch (NoSuchMethodException | LinkageError e) {
         // Reflection fails if another method names a class that is absent, which is legal.

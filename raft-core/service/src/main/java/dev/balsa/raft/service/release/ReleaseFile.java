@@ -189,7 +189,7 @@ public final class ReleaseFile {
     for (int i = 0; i < files.size() - 1; i++) {
       copies.add(Objects.requireNonNull(files.get(i + ".jar")));
     }
-    return copies;
+    return List.copyOf(copies);
   }
 
   /** Replaces the target atomically, and leaves it unchanged after a failure. */

@@ -46,13 +46,11 @@ public final class Defaults {
   }
 
   public static boolean isDefault(Object value) {
-    if (value instanceof byte[] bytes) {
-      return bytes.length == 0;
-    } else if (value instanceof Collection<?> elements) {
-      return elements.isEmpty();
-    } else if (value instanceof Map<?, ?> map) {
-      return map.isEmpty();
-    }
-    return value.equals(BY_TYPE.get(value.getClass().getSimpleName()));
+    return switch (value) {
+      case byte[] bytes -> bytes.length == 0;
+      case Collection<?> elements -> elements.isEmpty();
+      case Map<?, ?> map -> map.isEmpty();
+      default -> value.equals(BY_TYPE.get(value.getClass().getSimpleName()));
+    };
   }
 }

@@ -159,7 +159,7 @@ public final class Builds implements AutoCloseable {
   public Build kept(int version, String classPath, String... copy) {
     try (DeployedBuild build = DeployedBuild.open(classPath, "")) {
       Path target = directory.resolve(ReleaseFile.NAME);
-      var unused = build.keep(version, List.of(copy), target);
+      var _ = build.keep(version, List.of(copy), target);
       return Build.EMPTY.with(ReleaseFile.NAME, Files.readAllBytes(target));
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -23,14 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Which libraries belong to a release, and what their updates need. */
 @Tag("slow")
 class LibrariesTest {
-  private static final String SHOP =
-      """
-      public class Shop {
-        %s
-        void runPreviousRelease() {}
-        public String toString() { return org.rates.Rates.fee(); }
-      }
-      """;
+
   private static final String RATES =
       "package org.rates; public class Rates { public static String fee() { return \"%s \" + org.round.Round.mode(); } }";
   private static final String ROUND =
@@ -53,7 +46,17 @@ class LibrariesTest {
 
   private Build shop(String member) {
     return builds
-        .compile(SHOP.formatted(member), RATES.formatted(""), ROUND.formatted(""))
+        .compile(
+            """
+      public class Shop {
+        %s
+        void runPreviousRelease() {}
+        public String toString() { return org.rates.Rates.fee(); }
+      }
+      """
+                .formatted(member),
+            RATES.formatted(""),
+            ROUND.formatted(""))
         .only("com/");
   }
 

@@ -77,7 +77,7 @@ final class AeronService implements ClusteredService, Proposer {
       result = session.offer(buffer, 0, command.length);
     }
     if (result < 0) {
-      pending.removeIf(future -> future == applied);
+      pending.remove(applied);
       applied.completeExceptionally(new IllegalStateException(Publication.errorString(result)));
     }
     return applied;

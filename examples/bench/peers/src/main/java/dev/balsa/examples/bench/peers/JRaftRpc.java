@@ -95,7 +95,7 @@ final class JRaftRpc implements Proposer {
   private record Processor(JRaftMember member) implements RpcProcessor<Payload> {
     @Override
     public void handleRequest(RpcContext context, Payload payload) {
-      var unused =
+      var _ =
           member
               .propose(payload.bytes)
               .whenComplete((result, failure) -> context.sendResponse(failure == null));

@@ -222,7 +222,7 @@ public final class ClientConnection extends ChannelDuplexHandler {
         () -> {
           ChannelHandlerContext context = channel.pipeline().context(this);
           if (context != null) {
-            var unused = context.close();
+            var _ = context.close();
           }
         });
   }

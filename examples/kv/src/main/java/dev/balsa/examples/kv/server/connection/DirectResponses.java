@@ -105,8 +105,7 @@ final class DirectResponses {
   void reject(int streamId, Status status) {
     Http2Headers headers = responseHeaders();
     addStatus(headers, status);
-    var unused =
-        http2.encoder().writeHeaders(context, streamId, headers, 0, true, context.newPromise());
+    var _ = http2.encoder().writeHeaders(context, streamId, headers, 0, true, context.newPromise());
   }
 
   private static Http2Headers responseHeaders() {
@@ -114,8 +113,7 @@ final class DirectResponses {
   }
 
   void cancel(int streamId) {
-    var unused =
-        http2.resetStream(context, streamId, Http2Error.CANCEL.code(), context.newPromise());
+    var _ = http2.resetStream(context, streamId, Http2Error.CANCEL.code(), context.newPromise());
     http2.flush(context);
   }
 

@@ -131,7 +131,7 @@ final class FrameFilter extends ChannelInboundHandlerAdapter {
   /** The client has counted dropped data against the connection's flow-control window. */
   private void returnToWindow(ChannelHandlerContext context, int bytes) {
     if (bytes > 0) {
-      var unused =
+      var _ =
           http2.encoder().frameWriter().writeWindowUpdate(context, 0, bytes, context.newPromise());
     }
   }

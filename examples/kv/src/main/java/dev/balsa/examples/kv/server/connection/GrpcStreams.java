@@ -115,7 +115,7 @@ final class GrpcStreams extends Http2FrameListenerDecorator
                 streams.remove(stream.id());
               }
 
-              /**
+              /*
                * After a failed keep-alive, gRPC waits for resets that it never flushes. That is its
                * only close with neither an error nor a reason.
                */
@@ -235,7 +235,7 @@ final class GrpcStreams extends Http2FrameListenerDecorator
   }
 
   private void refuse(ChannelHandlerContext context, int streamId) {
-    var unused =
+    var _ =
         http2.resetStream(
             context, streamId, Http2Error.REFUSED_STREAM.code(), context.newPromise());
   }
@@ -296,7 +296,7 @@ final class GrpcStreams extends Http2FrameListenerDecorator
         .forEachActiveStream(
             stream -> {
               if (stream.state() == Http2Stream.State.HALF_CLOSED_LOCAL) {
-                var unused =
+                var _ =
                     http2.resetStream(
                         context, stream.id(), Http2Error.NO_ERROR.code(), context.newPromise());
               }

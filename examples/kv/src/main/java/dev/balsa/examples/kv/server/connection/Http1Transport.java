@@ -77,7 +77,7 @@ public final class Http1Transport extends ChannelDuplexHandler implements HttpTr
 
   @Override
   public void close() {
-    var unused = Objects.requireNonNull(context).close();
+    var _ = Objects.requireNonNull(context).close();
   }
 
   @Override

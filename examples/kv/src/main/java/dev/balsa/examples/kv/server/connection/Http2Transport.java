@@ -195,7 +195,7 @@ final class Http2Transport implements HttpTransport {
     if (isAccepted) {
       reason = stream.state().localSideOpen() ? Http2Error.INTERNAL_ERROR : Http2Error.NO_ERROR;
     }
-    var unused = http2.resetStream(context, stream.id(), reason.code(), context.newPromise());
+    var _ = http2.resetStream(context, stream.id(), reason.code(), context.newPromise());
     flushSoon();
   }
 }

@@ -116,7 +116,7 @@ final class Exchange {
   /** Tells a client that waits for it to send the body. */
   void continueIfExpected() {
     if (HttpUtil.is100ContinueExpected(request)) {
-      var unused =
+      var _ =
           transport.send(
               new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
     }
@@ -239,7 +239,7 @@ final class Exchange {
       keepsAlive = false;
     }
     HttpUtil.setKeepAlive(head, keepsAlive);
-    var unused = transport.send(head);
+    var _ = transport.send(head);
   }
 
   /** Sends a piece of the body. Runs {@code done} when the socket has taken it, or is closed. */

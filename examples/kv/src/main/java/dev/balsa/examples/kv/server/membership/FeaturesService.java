@@ -41,7 +41,7 @@ public final class FeaturesService extends FeaturesGrpc.FeaturesImplBase {
         access -> {
           // It cannot be undone, and rules out a rollback.
           access.checkFull();
-          var unused =
+          var _ =
               raise
                   .get()
                   .whenComplete(

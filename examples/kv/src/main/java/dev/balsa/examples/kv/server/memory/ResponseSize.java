@@ -39,16 +39,13 @@ public final class ResponseSize {
 
   /** The encoded size of a result, approximately. */
   public static long bytes(Result result) {
-    if (result instanceof Result.Range range) {
-      return bytes(range.kvs(), !range.keysOnly());
-    } else if (result instanceof Result.DeleteRange delete) {
-      return bytes(delete.previous(), true);
-    } else if (result instanceof Result.Put put && put.previous() != null) {
-      return bytes(List.of(put.previous()), true);
-    } else if (result instanceof Result.Txn txn) {
-      return txn.results().stream().mapToLong(ResponseSize::bytes).sum();
-    }
-    return 0;
+    return switch (result) {
+      case Result.Range range -> bytes(range.kvs(), !range.keysOnly());
+      case Result.DeleteRange delete -> bytes(delete.previous(), true);
+      case Result.Put put when put.previous() != null -> bytes(List.of(put.previous()), true);
+      case Result.Txn txn -> txn.results().stream().mapToLong(ResponseSize::bytes).sum();
+      default -> 0;
+    };
   }
 
   private static long bytes(List<KeyVersion> kvs, boolean withValues) {

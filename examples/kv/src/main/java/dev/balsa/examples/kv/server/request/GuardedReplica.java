@@ -123,7 +123,7 @@ public final class GuardedReplica implements Replica {
     }
     // Not a dependent stage, which would wrap the refusal that callers look for.
     CompletableFuture<Long> read = new CompletableFuture<>();
-    var unused =
+    var _ =
         node.readIndex()
             .whenComplete(
                 (index, failure) -> {
