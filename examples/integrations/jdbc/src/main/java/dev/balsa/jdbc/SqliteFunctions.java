@@ -174,11 +174,11 @@ final class SqliteFunctions {
     protected void xFunc() throws SQLException {
       try {
         switch (evaluate()) {
-case null -> result();
-case Double real -> result(real.doubleValue());
-case Number integer -> result(integer.longValue());
-case Object text -> result(text.toString());
-}
+          case null -> result();
+          case Double real -> result(real.doubleValue());
+          case Number integer -> result(integer.longValue());
+          case Object text -> result(text.toString());
+        }
       } catch (SQLException e) {
         failure = e;
         error(e.getMessage());

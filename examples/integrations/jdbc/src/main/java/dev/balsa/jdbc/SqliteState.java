@@ -130,26 +130,26 @@ record SqliteState(SqlDatabase database, Sql reader, boolean isComplete, TableHa
   private static void writeValue(ResultSet row, int column, DataOutputStream out)
       throws IOException, SQLException {
     Object value = row.getObject(column);
-switch (value) {
-case null -> out.writeByte('n');
-case Double real -> {
-      out.writeByte('d');
-      out.writeDouble(real);
-}
-case Number integer -> {
-      out.writeByte('i');
-      out.writeLong(integer.longValue());
-}
-default -> {
-      out.writeByte(value instanceof String ? 't' : 'b');
-      // The stored bytes, since text need not be valid UTF-8.
-      writeBytes(
-          value instanceof byte[] blob
-              ? blob
-              : Objects.requireNonNullElse(row.getBytes(column), new byte[0]),
-          out);
-}
-}
+    switch (value) {
+      case null -> out.writeByte('n');
+      case Double real -> {
+        out.writeByte('d');
+        out.writeDouble(real);
+      }
+      case Number integer -> {
+        out.writeByte('i');
+        out.writeLong(integer.longValue());
+      }
+      default -> {
+        out.writeByte(value instanceof String ? 't' : 'b');
+        // The stored bytes, since text need not be valid UTF-8.
+        writeBytes(
+            value instanceof byte[] blob
+                ? blob
+                : Objects.requireNonNullElse(row.getBytes(column), new byte[0]),
+            out);
+      }
+    }
   }
 
   private static void writeBytes(byte[] bytes, DataOutputStream out) throws IOException {
