@@ -109,9 +109,10 @@
     <jose4j.version>0.9.7</jose4j.version>
     <jna.version>5.19.1</jna.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <!-- The earlier releases must open the files that this version writes; check with ".ci/compatibility rollback". -->
-    <rocksdb.version>11.14.0</rocksdb.version>
-    <sqlite.version>3.55.0.0</sqlite.version>
+    <!-- Preview 14 must open the files. It cannot read large tables of 11.14, even in an old format version. -->
+    <rocksdb.version>8.8.1</rocksdb.version>
+    <!-- A stored command must apply as it did. 3.55 accepts some writes with foreign keys that this version rejects. -->
+    <sqlite.version>3.53.4.0</sqlite.version>
     <micrometer.version>1.18.1</micrometer.version>
     <opentelemetry.version>1.69.1</opentelemetry.version>
     <jmh.version>1.37</jmh.version>

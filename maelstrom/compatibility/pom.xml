@@ -15,7 +15,6 @@
   <description>Tests against the releases. Maven only compiles them, and .ci/compatibility runs them.</description>
 
   <properties>
-    <!-- The version in preview 14's manual, which wrote the stored data. -->
     <h2.version>2.3.232</h2.version>
   </properties>
 

@@ -16,7 +16,8 @@
 
   <properties>
     <release.skip>false</release.skip>
-    <h2.version>2.6.260</h2.version>
+    <!-- Stored results name a violated key, which 2.6 reports differently. -->
+    <h2.version>2.3.232</h2.version>
     <!-- For tests only. -->
     <jooq.version>3.21.10</jooq.version>
     <spring.version>7.1.1</spring.version>

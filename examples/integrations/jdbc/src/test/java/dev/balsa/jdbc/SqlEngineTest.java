@@ -31,7 +31,7 @@ class SqlEngineTest {
 
   /** The conversions below are only samples, so every update of a driver fails here. */
   @ParameterizedTest
-  @CsvSource({"false, SQLite 3.55.0", "true, H2 2.6.260"})
+  @CsvSource({"false, SQLite 3.53.4", "true, H2 2.3.232"})
   void aMemberReportsItsEngine(boolean isH2, String engine) {
     SqlDatabase database = isH2 ? SqlDatabase.h2() : SqlDatabase.sqlite();
     try (var test = TestMachine.start(Codec.STRING, () -> new Empty(database))) {

@@ -439,7 +439,7 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
   private void chooseOptions() {
     options.mayHaveUnsafeFiles =
         RocksFiles.hasCurrent(directory) && !Files.exists(directory.resolve(SAFE_OPTIONS));
-    options.setDefaults();
+    options.addKeyFilters();
     configure(options.setCreateIfMissing(true));
     options.resetUnsafe();
     // Stored data must open, and its group may have begun with these options.

@@ -13,6 +13,7 @@ import org.rocksdb.AbstractWalFilter;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.BuiltinComparator;
+import org.rocksdb.Cache;
 import org.rocksdb.ChecksumType;
 import org.rocksdb.CompactionStyle;
 import org.rocksdb.DbPath;
@@ -20,6 +21,7 @@ import org.rocksdb.Env;
 import org.rocksdb.HashLinkedListMemTableConfig;
 import org.rocksdb.HashSkipListMemTableConfig;
 import org.rocksdb.IndexType;
+import org.rocksdb.LRUCache;
 import org.rocksdb.MemTableConfig;
 import org.rocksdb.Options;
 import org.rocksdb.RocksMemEnv;
@@ -38,9 +40,6 @@ final class SafeOptions extends Options {
   private static final String OUTSIDE =
       "installs replace only the files in the machine's directory";
   private static final String FILTER = "it changes data at another time on each replica";
-
-  /** Preview 14 must open these files, in a snapshot or after a rollback. Its RocksDB is 8.8. */
-  private static final int MAX_TABLE_FORMAT = 6;
 
   /** The options that were left out, each with the reason. */
   final List<String> ignored = new ArrayList<>();
@@ -94,8 +93,6 @@ final class SafeOptions extends Options {
     synchronized (blocks) {
       ChecksumType checksum = blocks.checksumType();
       IndexType index = blocks.indexType();
-      int format = blocks.formatVersion();
-      blocks.setFormatVersion(Math.min(format, MAX_TABLE_FORMAT));
       if (ignore(checksum == ChecksumType.kNoChecksum, "kNoChecksum", "corruption would spread")) {
         blocks.setChecksumType(ChecksumType.kCRC32c);
       }
@@ -112,18 +109,21 @@ final class SafeOptions extends Options {
       } else {
         super.setTableFormatConfig(blocks);
       }
-      blocks.setChecksumType(checksum).setIndexType(index).setFormatVersion(format);
+      blocks.setChecksumType(checksum).setIndexType(index);
     }
     return this;
   }
 
   /**
-   * Sets the table format, and filters: each command with a key looks up a row that does not exist.
+   * Each command with a key looks up a row that does not exist, which a filter answers at once.
    * Call this before the application's own settings, so that those prevail.
    */
-  void setDefaults() {
-    setTableFormatConfig(new BlockBasedTableConfig());
+  void addKeyFilters() {
     if (!mayHaveUnsafeFiles) {
+      // RocksDB's default, which a table config would otherwise reduce to 8 MiB.
+      try (Cache cache = new LRUCache(32 << 20)) {
+        setTableFormatConfig(new BlockBasedTableConfig().setBlockCache(cache)); // which shares it
+      }
       setMemtableWholeKeyFiltering(true).setMemtablePrefixBloomSizeRatio(0.02);
     }
   }
