@@ -132,7 +132,7 @@ class CallScanTest {
     long nextNumber() {
       if (DEBUG) {
         String text = "a ticket on " + host;
-        System.err.println(text);
+        IO.println(text);
       }
       long number = ++tickets;
       String user = System.getProperty("user.name");

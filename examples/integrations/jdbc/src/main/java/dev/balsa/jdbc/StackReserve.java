@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
-import java.lang.reflect.Method;
 import java.sql.SQLException;
 import org.jspecify.annotations.NullMarked;
 
@@ -29,11 +28,8 @@ final class StackReserve {
   static void prepare() {
     SQLException failure = new SQLException();
     try {
-      // JDK 17 generates an accessor after 15 reflective calls of one method.
-      Method getter = SQLException.class.getMethod("getErrorCode");
-      for (int i = 0; i < 20; i++) {
-        var _ = getter.invoke(failure);
-      }
+      // The first reflective call initializes the JDK's method handles.
+      var _ = SQLException.class.getMethod("getErrorCode").invoke(failure);
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException(e);
     }

@@ -46,7 +46,6 @@ import net.jqwik.api.lifecycle.BeforeContainer;
  * any default time zone: in a client's read at once, and in a command from feature level 4.
  */
 class RoundTripTest {
-
   private static final long FIRST_DAY = LocalDate.of(0, 1, 1).toEpochDay();
   private static final long LAST_DAY = LocalDate.of(9999, 12, 31).toEpochDay();
   private static final List<Replica> REPLICAS = new ArrayList<>();

@@ -185,7 +185,7 @@ final class Encoding {
   private static final class ArrayInput extends DataInputStream {
     private static final byte[] UNUSED = {};
 
-    /** On JDK 17, each new {@link DataInputStream} allocates 300 bytes of buffers. */
+    /** Saves the allocation of a {@link DataInputStream} and its buffer for each value. */
     private static final ThreadLocal<ArrayInput> REUSED =
         ThreadLocal.withInitial(() -> new ArrayInput(new Input(UNUSED)));
 

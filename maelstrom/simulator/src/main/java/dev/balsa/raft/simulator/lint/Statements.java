@@ -28,6 +28,7 @@ final class Statements {
               "|",
               "(org\\.slf4j|java\\.util\\.logging|org\\.apache\\.(commons\\.)?logging)\\..*",
               "(.*Logger|java\\.io\\.PrintStream)\\.\\w+\\(.*",
+              "java\\.lang\\.IO\\.print.*",
               "java\\.nio\\.file\\.Files\\.(write|create).*",
               ".*\\.(log|log[A-Z]\\w{3,}|trace|debug|info|warn)\\(.*\\)V"));
 

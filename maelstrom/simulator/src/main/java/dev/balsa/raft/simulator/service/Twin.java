@@ -52,7 +52,6 @@ public final class Twin {
       "apply depends on something outside the state, such as the local clock, a random number, a static field or the order of a hash table";
   private static final String UNSEEN_LOSS =
       "a restore changes a collection's class or comparator, the order of ties in a PriorityQueue, or a field that is not compared, such as a transient one or a Random";
-
   private static final String INCONSISTENT =
       "; or apply has left the fields inconsistent, such as with a stale entry in an index";
   private static final String NOT_CLEARED =

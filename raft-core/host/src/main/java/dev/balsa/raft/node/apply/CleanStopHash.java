@@ -22,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class CleanStopHash {
-
   private final HostContext context;
   private final long group;
   private final long build;

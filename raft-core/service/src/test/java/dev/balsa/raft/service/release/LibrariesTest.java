@@ -23,7 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Which libraries belong to a release, and what their updates need. */
 @Tag("slow")
 class LibrariesTest {
-
   private static final String RATES =
       "package org.rates; public class Rates { public static String fee() { return \"%s \" + org.round.Round.mode(); } }";
   private static final String ROUND =
