@@ -61,6 +61,7 @@ final class AeronService implements ClusteredService, Proposer {
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality") // futures have no other equality
   public synchronized CompletableFuture<?> propose(byte[] command) {
     AeronCluster session = client;
     if (session == null) {
@@ -77,7 +78,7 @@ final class AeronService implements ClusteredService, Proposer {
       result = session.offer(buffer, 0, command.length);
     }
     if (result < 0) {
-      pending.remove(applied);
+      pending.removeIf(future -> future == applied);
       applied.completeExceptionally(new IllegalStateException(Publication.errorString(result)));
     }
     return applied;
