@@ -100,7 +100,7 @@ record SpareRules(ServiceRules service, List<GroupView> groups) {
   List<Step> stepsToReplace(Set<Long> down) {
     List<Step> steps = new ArrayList<>();
     List<Long> withoutSpare = new ArrayList<>();
-    List<Long> spares = spares();
+    List<Long> spares = new ArrayList<>(spares());
     Zones zones = ZoneRules.zonesOf(service.reports.values());
     Set<Long> voters = votersWith(down);
     for (long host : down) {
