@@ -62,6 +62,7 @@ final class DayCluster implements AutoCloseable {
       spawn(id);
       openProxy(id);
     }
+    member(1).ask("found");
     awaitCaughtUp();
   }
 

@@ -74,6 +74,7 @@ final class DayMember implements Questions.Handler {
   @Override
   public long answer(String name, long[] numbers) throws Exception {
     return switch (name) {
+      case "found" -> node.found(Duration.ofMinutes(5)).get() ? 1 : 0;
       case "leader-since" -> node.readyTerm() == 0 ? 0 : leaderSinceMillis.get();
       case "is-current" -> node.read(() -> 1L).exceptionally(refusal -> 0L).get();
       case "snapshot" -> node.takeSnapshot().get();

@@ -15,6 +15,7 @@ import dev.balsa.raft.wal.Wal;
 import dev.balsa.remote.RemoteServer;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
@@ -64,6 +65,9 @@ final class SlowMember implements AutoCloseable {
       port.tls(tls.keyManager(), tls.trustManager());
     }
     server = port.start();
+    if (id == 1 && certificates != null) {
+      var _ = node.found(Duration.ofMinutes(5)); // each run has new directories
+    }
     group = TypedGroup.of(node, machine);
   }
 
