@@ -67,6 +67,7 @@ public final class Merge {
         zip.stream()
             .map(ZipEntry::getName)
             .filter(name -> name.startsWith("dev/balsa/") && name.endsWith(".class"))
+            .filter(name -> !name.contains("/proto/runtime/")) // Protobuf, which is shaded
             .forEach(name -> names.add(name.replace(".class", "")));
       }
     }
