@@ -38,6 +38,7 @@ import org.yaml.snakeyaml.Yaml;
  * service, so a rule or panel that names a missing metric fails.
  */
 @Tag("e2e")
+@Tag("extended")
 @Timeout(300)
 class MonitoringTest {
   private static final Path FILES = Path.of("../integrations/micrometer/monitoring");

@@ -37,6 +37,7 @@ import org.springframework.util.FileSystemUtils;
  * {@code HOSTNAME}. A hosts file gives each its own loopback address.
  */
 @Tag("e2e")
+@Tag("extended")
 @Timeout(900)
 class StatefulSetTest {
   @TempDir Path directory;

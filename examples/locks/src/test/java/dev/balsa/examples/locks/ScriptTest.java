@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code bin/locks} on the packaged jars, with real processes, disks and sockets. */
 @Tag("e2e")
+@Tag("extended")
 @EnabledOnOs({OS.LINUX, OS.MAC})
 class ScriptTest {
   private static final String SLEEP_IN_A_CHILD = "sleep 600 & echo $! >child; wait";

@@ -14,6 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Real nodes as processes, in each workload beside that of {@link MaelstromTest}. */
 @Tag("e2e")
+@Tag("extended")
 @Timeout(300)
 @Execution(ExecutionMode.CONCURRENT)
 class ServedWorkloadsTest {
