@@ -67,6 +67,16 @@ final class InitCommand implements Callable<Integer> {
           throw exists(host);
         }
       }
+      // The survey keeps one process for each id, so an emptied one could hide one with the
+      // cluster.
+      if (!survey.twins.isEmpty()) {
+        throw new AdminException(
+            "nothing was founded, because %s and %s both run as host %s; stop the wrong one"
+                .formatted(
+                    survey.twins.get(0).address(),
+                    survey.twins.get(1).address(),
+                    survey.twins.get(0).report().getId()));
+      }
       String silent = String.join("; ", survey.silentSeeds());
       if (silent.isEmpty()) {
         return survey;

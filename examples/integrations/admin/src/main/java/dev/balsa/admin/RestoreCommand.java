@@ -215,7 +215,7 @@ final class RestoreCommand extends BackupCommands.OnFile {
                 + ". If there was one, restore into empty directories with --min-term and --min-index");
       }
       tool.terminal.done(
-          "restored %s for host %s; start it once hosts %s are all restored"
+          "restored %s for host %s; start it once hosts %s are all restored, and then run 'balsa-admin init'"
               .formatted(BackupCommands.summary(backup.info()), id, founders.addresses().keySet()));
     };
   }

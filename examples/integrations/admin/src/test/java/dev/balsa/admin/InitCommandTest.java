@@ -22,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -59,7 +60,10 @@ class InitCommandTest {
     RaftNode<Applied<Long>> node =
         RaftNode.<Applied<Long>>builder()
             .self(id)
-            .storage(Wal.in(WalConfig.of(directory.resolve("log" + id)).withSegmentBytes(1 << 20)))
+            .storage(
+                Wal.in(
+                    WalConfig.of(directory.resolve("log" + started.size()))
+                        .withSegmentBytes(1 << 20)))
             .transport(NettyTransport.builder().bind(founders.addresses().get(id)).tls(tls).build())
             .stateMachine(machine)
             .bootstrap(founders)
@@ -95,5 +99,18 @@ class InitCommandTest {
     String both = one + "," + start(2, founders, tls);
     assertThat(run(0, "init -e " + both)).contains("the cluster is founded");
     assertThat(run(1, "init -e " + both)).contains("exists already");
+  }
+
+  @Test
+  void anEmptiedProcessDoesNotHideOneWithTheSameId() throws Exception {
+    Certificates tls = certificates();
+    String old = start(1, Members.of("1=" + FreePorts.address()), tls);
+    assertThat(run(0, "init -e " + old)).contains("the cluster is founded");
+    String emptied = start(1, Members.of("1=" + FreePorts.address()), tls);
+    for (String endpoints : List.of(old + "," + emptied, emptied + "," + old)) {
+      assertThat(run(1, "init -t 5s -e " + endpoints))
+          .containsAnyOf("both run as host 1", "exists already");
+    }
+    assertThat(run(7, "status -e " + emptied)).contains("not-founded");
   }
 }

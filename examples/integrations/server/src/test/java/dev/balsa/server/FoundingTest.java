@@ -97,6 +97,17 @@ class FoundingTest extends Servers {
     assertThat(init).doesNotExist();
   }
 
+  @Test
+  void aFileWithTextIsNoOrderAndStays() throws Exception {
+    Path init = Files.createDirectories(data()).resolve("init");
+    for (String text : List.of("a note", "\r\n")) {
+      Files.writeString(init, text);
+      assertThatThrownBy(() -> startMember("--restore-from=absent.tar"))
+          .hasMessageContaining("does not exist");
+      assertThat(Files.exists(init)).isEqualTo(!text.isBlank());
+    }
+  }
+
   /** Starts member 1 on the builders, with 100 as the data that it imports. */
   private TypedGroup<Long, Long, Total> startImporter(String address) throws IOException {
     Total machine = new Total();

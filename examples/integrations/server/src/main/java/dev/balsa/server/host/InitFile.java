@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.server.host;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.shard.Shards;
@@ -66,16 +68,26 @@ final class InitFile {
       return;
     }
     try {
+      // Anything else under this name is the operator's own data, and no order.
+      if (!Files.isRegularFile(file) || !isBlank()) {
+        throw new IOException("it is not an empty file");
+      }
       // Durable first: a file that remained would order a founding at every start.
       Files.delete(file);
       DataFiles.syncDirectory(directory);
       isOrdered = true;
     } catch (IOException e) {
       if (!hasWarned) {
-        LOG.warn("{} is ignored, because it cannot be deleted; let this process do so", file, e);
+        LOG.warn("{} is ignored; an order is an empty file that this process can delete", file, e);
       }
       hasWarned = true;
     }
+  }
+
+  /** A shell's {@code echo > init} writes a line ending, in PowerShell with a byte order mark. */
+  private boolean isBlank() throws IOException {
+    return Files.size(file) <= 8
+        && Files.readString(file, ISO_8859_1).chars().noneMatch(it -> it > ' ' && it < 0x7f);
   }
 
   private void order(RaftNode<?> main) {
