@@ -447,6 +447,10 @@
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
           <version>${protobuf-maven-plugin.version}</version>
+          <configuration>
+            <!-- In a team's shaded jar, a new file of Balsa would count as a change of the team's release. -->
+            <embedSourcesInClassOutputs>false</embedSourcesInClassOutputs>
+          </configuration>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>

@@ -37,12 +37,15 @@ final class JarHash {
               "module-info\\.class",
               "(simplelogger|logback|log4j2)[^/]*\\.(properties|xml)"));
 
-  /** What builds write their time or commit into, and settings. */
+  /**
+   * What builds write their time or commit into, and settings. The exceptions are files that only a
+   * large library names, such as JPA's mappings and Spring Data's named queries.
+   */
   private static final Pattern ONLY_IF_NAMED =
       Pattern.compile(
           String.join(
               "|",
-              "META-INF/(?!services/[^/]+$|[^/]+\\.xml$).*",
+              "META-INF/(?!services/[^/]+$|(?!maven/).+\\.xml$|[^/]+-named-queries\\.properties$).*",
               "(git|build|build-info|version)\\.(properties|json|txt)|banner\\.txt",
               "(config/)?application(-[^/]+)?\\.(properties|yml|yaml)"));
 

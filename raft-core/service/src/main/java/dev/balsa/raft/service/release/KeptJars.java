@@ -183,7 +183,7 @@ final class KeptJars {
       }
     }
     if (!changed.isEmpty()) {
-      throw refusal(file, changed);
+      throw refusal(changed);
     }
     // A jar that was added since, such as one with another provider, would change the results.
     for (Jar jar : kept.jars.keySet()) {
@@ -194,14 +194,13 @@ final class KeptJars {
     }
   }
 
-  private static WrongBuildException refusal(ReleaseFile file, List<Entry> changed) {
+  private static WrongBuildException refusal(List<Entry> changed) {
     List<String> names = changed.stream().map(Entry::name).toList();
     String otherwise =
         changed.stream().anyMatch(entry -> entry.role() == Role.ARGUMENT)
             ? "Otherwise go back to the deployed versions. They cannot be copied, because an argument of the machine's constructor needs them."
-            : "Otherwise keep the deployed versions with it: run 'balsa-admin keep-release %s DEPLOYED_JAR %s', and build again."
+            : "Otherwise keep the deployed versions with it: run 'balsa-admin keep-release VERSION DEPLOYED_JAR %s' with the version that 'balsa-admin groups' shows, and build again."
                 .formatted(
-                    file.version,
                     names.stream().map(name -> "--copy " + name + ".jar").collect(joining(" ")));
     return new WrongBuildException(
         "this build has changed or removed libraries that the previous release computes with: %s. %s %s"

@@ -159,6 +159,15 @@ class LibrariesTest {
   }
 
   @Test
+  void mappingsThatOnlyALibraryNamesCount() {
+    for (String path : List.of("mappings/orders.xml", "jpa-named-queries.properties")) {
+      ReleaseId deployed = id(shop.with("META-INF/" + path, "a=1"));
+      assertThat(id(shop.with("META-INF/" + path, "a=2")).fits(deployed)).as(path).isFalse();
+    }
+    assertThat(id(shop.with("META-INF/maven/shop/pom.xml", "2")).fits(id(shop))).isTrue();
+  }
+
+  @Test
   void theOrderOfJarsCountsWhereTheyHaveTheSameFile() throws IOException {
     Build reader = shop("String fees() { return \"fees.txt\"; }");
     Path one = builds.jar("one.jar", Build.EMPTY.with("fees.txt", "1"));
@@ -196,7 +205,8 @@ class LibrariesTest {
     assertThat(runKept(next, largeRates("a"), round("up"))).isEqualTo("a up");
     assertThatThrownBy(() -> runKept(next, largeRates("b"), round("up")))
         .isInstanceOf(WrongBuildException.class)
-        .hasMessageContainingAll("'same rates'", "keep-release 1 DEPLOYED_JAR --copy rates.jar");
+        .hasMessageContainingAll(
+            "'same rates'", "keep-release VERSION DEPLOYED_JAR --copy rates.jar");
     // The pinned library would not see a copy of its own dependency.
     assertThatThrownBy(() -> runKept(next, largeRates("a"), round("down")))
         .hasMessageContaining("--copy round.jar");
