@@ -170,6 +170,25 @@ class StoredKeysTest {
   }
 
   @Test
+  void aLowerBoundRemovesTheRecordsOfExpiredKeysAFewAtATime() {
+    log.apply(new Operation.Level(9));
+    log.apply(timeToLive(8));
+    addKeys(3000);
+    tick(7900);
+    while (rowsOf(log).keyBytes() > 0) {
+      tick(1);
+    }
+    long bytes = rowsOf(log).bytes();
+    assertThat(bytes).isGreaterThan(250_000);
+    log.apply(new Operation.RestampingLimits(SessionLimits.DEFAULT.withMaxBytes(100_000)));
+
+    addKeys(1);
+    assertThat(bytes - rowsOf(log).bytes()).isBetween(30_000L, 50_000L);
+    addKeys(100);
+    assertThat(rowsOf(log).bytes()).isLessThan(101_000);
+  }
+
+  @Test
   void aBatchOfManyTicksCommitsInBetweenAndLeavesNoRowBehind() {
     log.apply(new Operation.Level(9));
     log.apply(timeToLive(8));
