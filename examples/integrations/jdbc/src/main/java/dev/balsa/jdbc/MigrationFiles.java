@@ -44,8 +44,8 @@ import org.slf4j.LoggerFactory;
  * MiB. Line endings, a byte order mark and the letter case of {@code .sql} make no difference.
  *
  * <p>Flyway's placeholders are not replaced, and its Java and script migrations do not run. Loading
- * logs a warning for each. A raise past such a migration is refused, unless the group is new or a
- * SQL file has the same version. All other files are ignored.
+ * logs a warning for each. A new service with such a migration is refused, and so is a raise past
+ * it, unless a SQL file has the same version. All other files are ignored.
  *
  * <p><b>Threads.</b> Immutable.
  */

@@ -135,12 +135,18 @@ class ShardedMigrationTest {
   }
 
   @Test
-  void onlyNewShardsPassAJavaMigration() throws Exception {
+  void onlyLaterShardsPassAJavaMigration() throws Exception {
     deploy(afterJavaMigration(3, ADD));
-    for (long shard = 1; shard <= 2; shard++) {
-      get(shards.create(shard, Set.of(1L)));
-      call(shard, NEW_COMMAND);
-    }
+    var _ = shards.create(1, Set.of(1L));
+    await(() -> problems().contains("V2__Copy.class"));
+    assertThat(shards.catalog().applicationVersion()).isEqualTo(1);
+
+    deploy(Migration.sql(3, ADD));
+    get(shards.create(1, Set.of(1L)));
+    call(1, NEW_COMMAND);
+    deploy(afterJavaMigration(3, ADD));
+    get(shards.create(2, Set.of(1L)));
+    call(2, NEW_COMMAND);
     deploy(afterJavaMigration(3, ADD), afterJavaMigration(5, "DELETE FROM notes"));
     assertThatThrownBy(() -> get(shards.raiseVersion(5))).hasMessageContaining("V4__Copy.class");
     assertThat(shards.catalog().applicationVersion()).isEqualTo(3);

@@ -41,6 +41,11 @@ public interface MigrationControl {
     return null;
   }
 
+  /** Why a new service cannot begin at this version without a file that cannot run; else null. */
+  default @Nullable String skippedFile(int version) {
+    return null;
+  }
+
   /**
    * Whether the SQL of the raise at this index has failed. The log holds that SQL, not the code.
    */

@@ -16,8 +16,8 @@ import org.jspecify.annotations.NullMarked;
  * <p>A component has its default in older data: false, zero, or an empty string, array, {@code
  * Optional} or collection. The record's constructor must accept that, and a command with the
  * default needs no raise. Below the version, the component is left out of stored results and
- * snapshots, so a state must keep its default until then. A snapshot that leaves out another value
- * logs a warning.
+ * snapshots, so a state must keep its default until then. A snapshot that would leave out another
+ * value fails.
  */
 @NullMarked
 @Documented

@@ -65,7 +65,8 @@ final class ShardMigration {
 
   /** Raises the catalog to the highest version, up to this one, that all hosts support. */
   CompletableFuture<Void> raiseNewService(int version) {
-    String mistake = Objects.requireNonNull(migrations).trialFailure(version);
+    String skipped = Objects.requireNonNull(migrations).skippedFile(version);
+    String mistake = skipped != null ? skipped : migrations.trialFailure(version);
     if (mistake != null) {
       return CompletableFuture.failedFuture(
           new IllegalStateException(

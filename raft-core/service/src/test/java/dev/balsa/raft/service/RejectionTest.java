@@ -99,4 +99,18 @@ class RejectionTest {
     assertThat(group.await(group.clientOf(leader).propose(10L)).value()).isEqualTo(10);
     group.assertRejected(call, Reason.DECLINED, "overdrawn");
   }
+
+  /** Preview 14 let a group return to the heap after all its members had moved to SQL. */
+  @Test
+  void aMachineOnTheHeapReplaysPastASqlSchemaOnlyBelowLevel9() {
+    Operation schema = new Operation.Settings(true, List.of(7L), null);
+    Log stored = new Log(new Total.InMemory());
+    stored.apply(new Operation.Level(8));
+    stored.apply(schema);
+    assertThat(stored.apply(new Operation.Keyed("a", Log.amount(5))).value()).isEqualTo(5);
+
+    Log raised = new Log(new Total.InMemory());
+    raised.apply(new Operation.Level(9));
+    assertThatThrownBy(() -> raised.apply(schema)).hasStackTraceContaining("a SQL schema");
+  }
 }

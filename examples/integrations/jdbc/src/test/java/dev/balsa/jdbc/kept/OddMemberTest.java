@@ -141,6 +141,20 @@ class OddMemberTest {
   }
 
   @Test
+  void aSecondWrongMemberIsFoundWhileTheFirstIsStillOdd() throws IOException {
+    long odd = diverge(/* isBinding= */ true);
+    Account wrong = new Account(true);
+    cluster.join(wrong);
+    cluster.tick(FEW_SECONDS);
+    assertThat(isOdd(4)).isFalse();
+    wrong.fee = 2;
+    cluster.write(1, "b");
+    cluster.tick(2 * FEW_SECONDS);
+    assertThat(cluster.leader().oddMembers()).containsExactlyInAnyOrder(odd, 4L);
+    assertThat(isOdd(4)).isTrue();
+  }
+
+  @Test
   void aReplayWithOtherResultsIsFound() throws IOException {
     cluster.deploy(() -> new Account(false));
     cluster.write(1, "a");

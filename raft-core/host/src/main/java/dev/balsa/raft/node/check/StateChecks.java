@@ -21,6 +21,7 @@ import dev.balsa.raft.node.context.Topics;
 import dev.balsa.raft.node.control.MemberQueries;
 import dev.balsa.raft.node.request.RequestInbox;
 import dev.balsa.raft.node.sched.Task;
+import dev.balsa.raft.quorum.Quorum;
 import dev.balsa.raft.spi.CheckControl;
 import dev.balsa.raft.spi.CheckControl.Findings;
 import dev.balsa.raft.spi.ExponentialBackoff;
@@ -193,8 +194,14 @@ public final class StateChecks implements GroupPart {
 
   private void maybeCheckDifference() {
     Status status = core.status();
-    // A further check would end the operator's chooseState() in the middle of the repair.
-    if (status.role() == RoleType.LEADER && findings(status.membership()).odd().isEmpty()) {
+    List<Long> odd = findings(status.membership()).odd();
+    // A further check would end the operator's chooseState() in the middle of the repair, unless
+    // the chosen state has a majority by now.
+    boolean hasNewSuspect =
+        Quorum.of(status.membership()).isMetBy(id -> !odd.contains(id))
+            && status.membership().members().stream()
+                .anyMatch(member -> !odd.contains(member.id()) && effects.hasDiffered(member.id()));
+    if (status.role() == RoleType.LEADER && (odd.isEmpty() || hasNewSuspect)) {
       start(new CompletableFuture<>(), CheckRun.Kind.DIFFERENCE);
     }
   }
