@@ -52,9 +52,7 @@ final class Plans {
     return plan.getWarningsList().stream().filter(any -> hasProblem).findFirst();
   }
 
-  /** Hosts up to 9230b7e9 send only the text. */
   static boolean hasQuorum(AdminException refusal) {
-    return refusal.reason.equals(RefusedException.HAS_QUORUM)
-        || String.valueOf(refusal.getMessage()).contains("it has a quorum");
+    return refusal.reason.equals(RefusedException.HAS_QUORUM);
   }
 }

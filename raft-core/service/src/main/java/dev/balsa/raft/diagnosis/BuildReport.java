@@ -7,9 +7,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A replica's findings about its build, in an encoded {@link HostReport}. They have a section of
- * their own, because releases up to ffd1af3b never advise to promote a learner that has an unknown
- * finding. Its components cannot change.
+ * A replica's findings about its build, in an encoded {@link HostReport}. Its components cannot
+ * change.
  */
 @NullMarked
 record BuildReport(long group, Map<String, String> findings) {

@@ -15,8 +15,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Finds the members that run, but that their leader cannot replicate to. The evidence is the
- * leader's, and a member's own report only supplies the cause. Releases up to ffd1af3b neither make
- * nor read these findings.
+ * leader's, and a member's own report only supplies the cause.
  */
 @NullMarked
 record FollowerRules(GroupView group) {

@@ -59,7 +59,7 @@ record ReplicaReport(
 
   /**
    * A finding beside each {@link ProblemKind#REPAIR_BLOCKED}: "true" if the replica cannot apply a
-   * corrupt entry, and otherwise "false". Releases up to ffd1af3b omit it.
+   * corrupt entry, and otherwise "false".
    */
   static final String NEEDS_ENTRY = "repair-needs-entry";
 

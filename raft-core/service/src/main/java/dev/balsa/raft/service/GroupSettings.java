@@ -11,7 +11,7 @@ import org.jspecify.annotations.NullMarked;
  *
  * <p>The leader logs a change once all members state it, so a group with data records none while a
  * member is down. In a new group, commands wait for the settings for up to ten election timeouts,
- * and a majority then decides. A strict cluster's first group waits for every founder.
+ * and a majority then decides.
  *
  * @param isRecorded whether the log has stated any settings. From then on {@code apply} can
  *     {@linkplain RejectedException#of reject} a command

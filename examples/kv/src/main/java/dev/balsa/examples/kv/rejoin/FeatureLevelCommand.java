@@ -5,7 +5,6 @@ import dev.balsa.examples.kv.proto.FeatureLevelResponse;
 import dev.balsa.examples.kv.server.Ending;
 import dev.balsa.examples.kv.server.LiteralParser;
 import dev.balsa.examples.kv.tls.CallFlags;
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.netty.handler.ssl.SslContext;
 import java.util.List;
@@ -100,10 +99,7 @@ public final class FeatureLevelCommand {
     } catch (RejoinException e) {
       problem = e.getMessage();
     } catch (StatusRuntimeException e) {
-      problem =
-          e.getStatus().getCode() == Status.Code.UNIMPLEMENTED
-              ? "the member that was asked runs a release that supports level 0 only; upgrade it"
-              : ClusterClient.reason(e);
+      problem = ClusterClient.reason(e);
     }
     System.err.println(NAME + ": " + problem);
     return Ending.FAILED;

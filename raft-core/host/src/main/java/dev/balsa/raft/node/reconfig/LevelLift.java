@@ -28,7 +28,7 @@ public final class LevelLift implements GroupPart {
 
   /** What the newest level adds. */
   private static final String NEWEST_FEATURES =
-      "strict mode for a SQL group that already has rows, and sessions that TLS binds to their client by default";
+      "recorded facts, idempotency keys in the database, strict mode for a SQL group that already has rows, sessions that TLS binds to their client, and some refusals of unsafe SQL";
 
   private final HostContext context;
   private final GroupHealth health;

@@ -68,7 +68,6 @@ record RecoveryPlanner(
                 || related.stream().anyMatch(each -> !each.votes() && !each.isCorrupt()));
     if (!isChosen && (hasQuorum(source) || related.stream().anyMatch(this::isLed))) {
       // Writes that it acknowledged from now on would be lost.
-      // The balsa-admin of 9230b7e9 recognizes this refusal by its first four words.
       throw refusal(
           "it has a quorum; replace a lost replica by a move or a change of membership",
           RefusedException.HAS_QUORUM);

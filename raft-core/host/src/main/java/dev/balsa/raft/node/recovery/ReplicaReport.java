@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param isImpaired whether its disk is full or stalled, or its state machine is stopped or far
  *     behind
  * @param isCorrupt whether a corrupt entry follows {@code last}, and it can be the source up to
- *     there. Its log then ends at {@code highestIndex}. Releases up to ffd1af3b never report that
+ *     there. Its log then ends at {@code highestIndex}.
  * @param problem why it is not chosen as the source, or else its corrupt entry; empty if neither
  */
 @NullMarked
