@@ -39,7 +39,8 @@
     </dependency>
     <dependency>
       <groupId>dev.balsa</groupId>
-      <artifactId>ledger</artifactId>
+      <artifactId>balsa-rocksdb</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>dev.balsa</groupId>

@@ -14,36 +14,26 @@ import picocli.CommandLine.Spec;
 /** The benchmarks' command line. */
 @Command(
     name = "bench",
-    description = "Benchmarks of the core, of the log and of whole clusters.",
+    description = "Benchmarks of the core and of whole clusters.",
     mixinStandardHelpOptions = true,
     versionProvider = Bench.Version.class,
-    synopsisSubcommandLabel =
-        "day | lasting | overload | http | core | wal | library | groups | state | copy | check | heap | transfer | watch | cluster | cold-start | start | memory | links | failover | restart",
+    synopsisSubcommandLabel = "COMMAND",
     subcommands = {
-      CheckCommand.class,
       ClusterCommand.class,
       ColdStartCommand.class,
-      CopyCommand.class,
       GrownCommand.class,
       OrdersCommand.class,
       CoreCommand.class,
       DayCommand.class,
       ExpiryCommand.class,
       FailoverCommand.class,
-      GroupsCommand.class,
       HeapCommand.class,
       HttpCommand.class,
-      LastingCommand.class,
       LibraryCommand.class,
       LinksCommand.class,
       MemoryCommand.class,
       OverloadCommand.class,
-      RestartCommand.class,
-      StartCommand.class,
-      StateCommand.class,
-      TransferCommand.class,
-      WalCommand.class,
-      WatchCommand.class
+      StartCommand.class
     })
 public final class Bench implements Runnable {
   @Spec private CommandSpec spec;
@@ -82,8 +72,7 @@ public final class Bench implements Runnable {
   public void run() {
     throw new ParameterException(
         spec.commandLine(),
-        "say what to measure: day, lasting, overload, http, core, wal, library, groups, state, copy, check, heap, watch, cluster, cold-start,"
-            + " start, memory, links, failover or restart");
+        "say what to measure: " + String.join(", ", spec.subcommands().keySet()));
   }
 
   /** As the jar has it. */

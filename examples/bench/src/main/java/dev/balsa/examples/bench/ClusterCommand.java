@@ -70,7 +70,7 @@ final class ClusterCommand implements Callable<Integer> {
       paramLabel = "COUNT",
       description =
           "Callers, each with one request outstanding; they share 4 connections up to 16 of them,"
-              + " 8 up to 64, 16 up to 256, then 32, at least one a member. Default:"
+              + " 8 up to 64, 16 up to 256, then 32, at least one a member. A lone one calls the leader. Default:"
               + " ${DEFAULT-VALUE}.")
   private List<Integer> clientCounts;
 

@@ -54,12 +54,8 @@ final class GrownCommand implements Callable<Integer> {
   @Option(
       names = "--release",
       paramLabel = "CLASS_PATH",
-      description =
-          "Run the members on these jars of another release. One without reports runs them as queries.")
+      description = "Run the members on these jars of another release.")
   private @Nullable String release;
-
-  @Option(names = "--write-buffer", description = "Let the machines use the write buffer.")
-  private boolean hasWriteBuffer;
 
   @Mixin private SizeReport report;
   @Spec private CommandSpec spec;
@@ -73,8 +69,7 @@ final class GrownCommand implements Callable<Integer> {
           spec.commandLine(), "--steps must be among " + GrownBenchmark.STEPS + ", not " + steps);
     }
     var setup =
-        new GrownBenchmark.Setup(
-            MemberJvm.classPath(release), steps, Duration.ofSeconds(seconds), hasWriteBuffer);
+        new GrownBenchmark.Setup(MemberJvm.classPath(release), steps, Duration.ofSeconds(seconds));
     report.run(
         spec,
         sizes,

@@ -25,7 +25,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "orders",
     description = {
-      "Compares three members on SQLite, with and without the write buffer, with another release and with replicated PostgreSQL. Bytes and system calls are per order and member.",
+      "Compares three members on SQLite with another release and with replicated PostgreSQL. Bytes and system calls are per order and member. Finally kills a follower under load, and times its restart.",
       "Each cluster needs about 1 GB of disk for each million orders."
     },
     mixinStandardHelpOptions = true,
@@ -52,7 +52,7 @@ final class OrdersCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "MIX",
       description =
-          "Also send READS, KEYS or REJECTIONS, with the last number of orders in flight.")
+          "Also send READS, HALF_READS, KEYS or REJECTIONS, with the last number of orders in flight.")
   private List<OrderMix> mixes = new ArrayList<>();
 
   @Option(

@@ -3,7 +3,6 @@ package dev.balsa.examples.bench;
 
 import dev.balsa.examples.bench.cluster.GeneratedCluster;
 import dev.balsa.examples.bench.cluster.GeneratedCluster.Restock;
-import dev.balsa.examples.bench.copy.ProcessUsage;
 import dev.balsa.examples.bench.measure.BenchException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -135,10 +134,11 @@ final class StartCommand implements Callable<Integer> {
     return (System.nanoTime() - startNanos) / 1e9;
   }
 
-  private static double cpuSeconds(long[] pids) throws IOException {
+  private static double cpuSeconds(long[] pids) {
     double sum = 0;
     for (long pid : pids) {
-      sum += ProcessUsage.of(pid).cpuSeconds();
+      var time = ProcessHandle.of(pid).flatMap(process -> process.info().totalCpuDuration());
+      sum += time.map(total -> total.toNanos() / 1e9).orElse(Double.NaN);
     }
     return sum;
   }

@@ -23,8 +23,7 @@ class CommandLineTest {
   void nothingToMeasure() {
     assertThat(run()).isEqualTo(2);
     assertThat(err.toString())
-        .contains(
-            "core, wal, library, groups, state, copy, check, heap, watch, cluster, cold-start, start, memory, links, failover or restart")
+        .contains("say what to measure: ", "core", "library", "orders", "cluster")
         .contains("--help");
     assertThat(out.toString()).isEmpty();
   }

@@ -43,20 +43,6 @@ class LocalClustersTest {
 
   @Test
   @Tag("extended")
-  void restartTellsTimesAndMemory() {
-    int exit = run("restart", "--against=" + program, "--keys=500", "--runs=1", "--json");
-    assertThat(exit).as(err.toString()).isZero();
-    assertThat(out.toString().lines()).hasSize(10);
-    assertThat(out.toString().lines())
-        .allMatch(
-            line ->
-                line.matches(
-                    "\\{\"bench\":\"restart\",\"target\":\"member\",\"figure\":\"[^\"]+\","
-                        + "\"median\":[0-9.]+,\"least\":[0-9.]+,\"most\":[0-9.]+}"));
-  }
-
-  @Test
-  @Tag("extended")
   void coldStartComparesEachSetOfJavaOptionsWithTheBaseline() throws IOException {
     Path seen = directory.resolve("options");
     program = directory.resolve("wrapper");

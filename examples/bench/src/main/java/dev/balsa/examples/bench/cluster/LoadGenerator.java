@@ -6,7 +6,10 @@ import dev.balsa.examples.bench.measure.BenchException;
 import dev.balsa.examples.bench.measure.Measurement;
 import dev.balsa.examples.kv.probe.CallStatus;
 import dev.balsa.examples.kv.proto.KVGrpc;
+import dev.balsa.examples.kv.proto.MaintenanceGrpc;
 import dev.balsa.examples.kv.proto.RangeRequest;
+import dev.balsa.examples.kv.proto.StatusRequest;
+import dev.balsa.examples.kv.proto.StatusResponse;
 import dev.balsa.examples.kv.proto.WatchGrpc;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
@@ -44,6 +47,9 @@ public final class LoadGenerator implements AutoCloseable {
   /** Who write, each one put after the other, while events are measured. */
   private static final int WRITERS = 64;
 
+  /** Stands for the callers' use of all connections in turn. */
+  private static final int ALL = -1;
+
   private static final long LONGEST_NANOS = TimeUnit.MINUTES.toNanos(2);
 
   private final Target target;
@@ -62,6 +68,7 @@ public final class LoadGenerator implements AutoCloseable {
   private final Histogram latencies = new Histogram(LONGEST_NANOS, 3);
   private boolean recording;
   private boolean stopping;
+  private int onlyConnection = ALL;
   private int outstanding;
   private long errors;
   private String firstError;
@@ -151,9 +158,12 @@ public final class LoadGenerator implements AutoCloseable {
       openWatchers(load.clients(), connections);
     }
     int callers = watching ? WRITERS : load.clients();
+    // A follower adds a round trip, which would be most of a lone caller's wait.
+    int only = callers == 1 && !load.isPaced() ? connectionToLeader() : ALL;
     onLoop(
         () -> {
           stopping = false;
+          onlyConnection = only;
           drained = new CountDownLatch(1);
           if (load.isPaced()) {
             outstanding = 1;
@@ -165,6 +175,20 @@ public final class LoadGenerator implements AutoCloseable {
             new Client(load.operation(), i, connections).next();
           }
         });
+  }
+
+  /** {@link #ALL} if none of the endpoints leads. */
+  private int connectionToLeader() {
+    for (int i = 0; i < target.endpoints().size(); i++) {
+      StatusResponse status =
+          MaintenanceGrpc.newBlockingStub(channels.get(i))
+              .withDeadlineAfter(CONNECT.toMillis(), TimeUnit.MILLISECONDS)
+              .status(StatusRequest.getDefaultInstance());
+      if (status.getLeader() == status.getHeader().getMemberId()) {
+        return i;
+      }
+    }
+    return ALL;
   }
 
   /** No more of it; returns when all is answered. */
@@ -304,7 +328,8 @@ public final class LoadGenerator implements AutoCloseable {
     // The one observer serves answers of every type: it looks at none.
     @SuppressWarnings({"unchecked", "rawtypes"})
     final void issue(Operation operation, int key) {
-      KVGrpc.KVStub stub = stubs.get((int) (turn++ % connections));
+      KVGrpc.KVStub stub =
+          stubs.get(onlyConnection == ALL ? (int) (turn++ % connections) : onlyConnection);
       issuedNanos = System.nanoTime();
       switch (operation) {
         case PUT -> stub.put(workload.put(key, random), (StreamObserver) this);

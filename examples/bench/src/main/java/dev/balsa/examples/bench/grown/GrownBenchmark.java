@@ -31,8 +31,7 @@ public final class GrownBenchmark implements AutoCloseable {
    * @param classPath of the members
    * @param period the length of "nothing", of a runaway report, and of the time after each step
    */
-  public record Setup(
-      String classPath, List<String> steps, Duration period, boolean hasWriteBuffer) {}
+  public record Setup(String classPath, List<String> steps, Duration period) {}
 
   private final Setup setup;
   private final int orders;
@@ -45,8 +44,7 @@ public final class GrownBenchmark implements AutoCloseable {
       throws IOException {
     this.setup = setup;
     this.orders = orders;
-    this.cluster =
-        new OrderCluster(parent.resolve("size-" + orders), setup.classPath, setup.hasWriteBuffer);
+    this.cluster = new OrderCluster(parent.resolve("size-" + orders), setup.classPath);
     this.members = cluster.members;
     this.figures = figures;
     this.progress = progress;

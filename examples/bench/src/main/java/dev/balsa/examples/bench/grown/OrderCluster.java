@@ -32,15 +32,13 @@ final class OrderCluster implements Closeable {
   final MemberJvm[] members = new MemberJvm[MEMBERS];
   private final Path directory;
   private final String classPath;
-  private final boolean hasWriteBuffer;
   private final String founders = String.join(",", MemberJvm.reserveAddresses(MEMBERS));
   private final List<String> addresses =
       Stream.generate(() -> "127.0.0.1:" + Ports.reserve(1)).limit(MEMBERS).toList();
 
-  OrderCluster(Path directory, String classPath, boolean hasWriteBuffer) throws IOException {
+  OrderCluster(Path directory, String classPath) throws IOException {
     this.directory = Files.createDirectories(directory);
     this.classPath = classPath;
-    this.hasWriteBuffer = hasWriteBuffer;
   }
 
   /** Commands would take hours, so the members get copies of one file while they are stopped. */
@@ -96,7 +94,7 @@ final class OrderCluster implements Closeable {
             classPath,
             member + 1,
             directory,
-            List.of(MemberJvm.heapOption(256), "-D" + Orders.WRITE_BUFFER + "=" + hasWriteBuffer),
+            List.of(MemberJvm.heapOption(256)),
             settings);
   }
 

@@ -18,8 +18,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class OrderLoad implements AutoCloseable {
   private static final int ORDERS_PER_READ = 10;
-  private static final int ORDERS_PER_REJECTION = 100;
-  private static final UUID DUPLICATE = new UUID(0, 0);
+  private static final int ORDERS_PER_REJECTION = 1000;
 
   final AtomicLong failedWrites = new AtomicLong();
   final AtomicLong failedReads = new AtomicLong();
@@ -36,26 +35,34 @@ final class OrderLoad implements AutoCloseable {
   }
 
   private CompletableFuture<?> send() {
+    return mix == OrderMix.HALF_READS
+        ? read(ThreadLocalRandom.current().nextInt(Orders.CUSTOMERS)).thenCompose(_ -> place())
+        : place();
+  }
+
+  private CompletableFuture<?> read(int customer) {
+    return client
+        .query(new Orders.Balance(customer))
+        .exceptionally(_ -> failedReads.incrementAndGet());
+  }
+
+  private CompletableFuture<?> place() {
     Random random = ThreadLocalRandom.current();
     int customer = random.nextInt(Orders.CUSTOMERS);
     long number = sent.incrementAndGet();
     if (mix == OrderMix.READS && number % ORDERS_PER_READ == 0) {
-      var _ =
-          client
-              .query(new Orders.Balance(customer))
-              .exceptionally(failure -> failedReads.incrementAndGet());
+      var _ = read(customer);
     }
     long start = System.nanoTime();
-    boolean isDuplicate = mix == OrderMix.REJECTIONS && number % ORDERS_PER_REJECTION == 0;
+    boolean isWrong = mix == OrderMix.REJECTIONS && number % ORDERS_PER_REJECTION == 0;
     var order =
-        new Orders.Place(
-            isDuplicate ? DUPLICATE : new UUID(random.nextLong(), random.nextLong()), customer);
+        new Orders.Place(new UUID(random.nextLong(), random.nextLong()), isWrong ? -1 : customer);
     return (mix == OrderMix.KEYS
             ? client.proposeOnce(order.id().toString(), order)
             : client.execute(order))
         .handle(
             (result, failure) -> {
-              failedWrites.addAndGet(failure == null || isDuplicate ? 0 : 1);
+              failedWrites.addAndGet(failure == null || isWrong ? 0 : 1);
               return slowestNanos.accumulateAndGet(System.nanoTime() - start, Math::max);
             });
   }

@@ -10,8 +10,10 @@ public enum OrderMix {
   PLAIN,
   /** Also a point read with every tenth. */
   READS,
+  /** A point read before each. */
+  HALF_READS,
   /** Each order has an idempotency key. */
   KEYS,
-  /** Every hundredth order has a duplicate id. */
+  /** One order in a thousand is rejected after a write, which repeats the transaction. */
   REJECTIONS
 }

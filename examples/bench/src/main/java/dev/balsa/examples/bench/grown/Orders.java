@@ -4,13 +4,13 @@ package dev.balsa.examples.bench.grown;
 import dev.balsa.jdbc.JdbcMachine;
 import dev.balsa.jdbc.RowMapper;
 import dev.balsa.jdbc.SqlDatabase;
+import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.spi.Report;
 import dev.balsa.remote.Protocol;
 import dev.balsa.remote.QueryHandler;
 import java.nio.file.Path;
 import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.util.Arrays;
 import java.util.UUID;
 import org.jspecify.annotations.NullMarked;
 
@@ -18,7 +18,6 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class Orders extends JdbcMachine<Orders.Place, Long> {
   static final int CUSTOMERS = 100_000;
-  static final String WRITE_BUFFER = "orders.write-buffer";
   static final Protocol<Place, Long, Query, Long> PROTOCOL =
       Protocol.of(Place.class, Long.class, Query.class, Long.class);
 
@@ -47,9 +46,6 @@ final class Orders extends JdbcMachine<Orders.Place, Long> {
 
   Orders() {
     super(SqlDatabase.sqlite(), PROTOCOL.commands(), PROTOCOL.results(), SCHEMA);
-    if (Boolean.getBoolean(WRITE_BUFFER)) {
-      useWriteBuffer();
-    }
   }
 
   /**
@@ -76,7 +72,10 @@ final class Orders extends JdbcMachine<Orders.Place, Long> {
   @Override
   protected Long apply(Place order, long index) {
     update("INSERT INTO orders VALUES (?, ?, ?, 7, ?)", order.id, order.customer, index, NOTE);
-    update("UPDATE customers SET balance = balance - 7 WHERE id = ?", order.customer);
+    if (update("UPDATE customers SET balance = balance - 7 WHERE id = ?", order.customer) == 0
+        && order.customer < 0) {
+      throw RejectedException.of("unknown-customer", "there is no customer " + order.customer);
+    }
     return index;
   }
 
@@ -89,13 +88,7 @@ final class Orders extends JdbcMachine<Orders.Place, Long> {
   }
 
   static QueryHandler<Orders, Query, Long> handler() {
-    boolean hasReports =
-        Arrays.stream(QueryHandler.class.getMethods())
-            .anyMatch(method -> method.getName().equals("withReport"));
-    // With --release, the members may run on one without reports.
-    return hasReports
-        ? QueryHandler.of(Orders::answer).withReport(Analysis.class, Orders::report)
-        : Orders::answer;
+    return QueryHandler.of(Orders::answer).withReport(Analysis.class, Orders::report);
   }
 
   private Report<Long> report(Analysis query) {

@@ -3,6 +3,7 @@ package dev.balsa.examples.bench.grown;
 
 import dev.balsa.examples.bench.measure.Figures;
 import dev.balsa.examples.bench.measure.MemberJvm;
+import dev.balsa.examples.bench.measure.Questions;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -49,20 +50,16 @@ public final class OrdersBenchmark implements AutoCloseable {
     this.orders = orders;
     this.figures = figures;
     this.progress = progress;
-    clusters.put(
-        "buffered", new OrderCluster(parent.resolve("buffered"), MemberJvm.classPath(null), true));
-    clusters.put(
-        "default", new OrderCluster(parent.resolve("default"), MemberJvm.classPath(null), false));
+    clusters.put("balsa", new OrderCluster(parent.resolve("balsa"), MemberJvm.classPath(null)));
     if (setup.release != null) {
       clusters.put(
           "release",
-          new OrderCluster(parent.resolve("release"), MemberJvm.classPath(setup.release), false));
+          new OrderCluster(parent.resolve("release"), MemberJvm.classPath(setup.release)));
     }
     postgres = setup.postgres == null ? null : new Postgres(setup.postgres, parent);
   }
 
   public void run() throws IOException, InterruptedException {
-
     if (postgres != null) {
       postgres.startFilled(orders);
       var _ = postgres.saturate(16, setup.period);
@@ -86,6 +83,25 @@ public final class OrdersBenchmark implements AutoCloseable {
         measureAll(mix, setup.outstanding.get(setup.outstanding.size() - 1));
       }
     }
+    for (int round = 0; round < setup.rounds; round++) {
+      for (Map.Entry<String, OrderCluster> cluster : clusters.entrySet()) {
+        add("restart, " + cluster.getKey(), Map.of("s", secondsToRestart(cluster.getValue())));
+      }
+    }
+  }
+
+  /** The follower is killed before it is idle, and so loses its open transaction. */
+  private double secondsToRestart(OrderCluster cluster) throws IOException, InterruptedException {
+    int last = OrderCluster.MEMBERS - 1;
+    try (var client = cluster.newClient(Duration.ofSeconds(30));
+        OrderLoad load = new OrderLoad(client, OrderMix.PLAIN)) {
+      var _ = load.saturate(setup.outstanding.getLast(), setup.period);
+      cluster.members[last].close();
+    }
+    long start = System.nanoTime();
+    cluster.start(last);
+    Questions.await("the member to serve", () -> cluster.members[last].ask("serves") == 1);
+    return (System.nanoTime() - start) / 1e9;
   }
 
   private void measureAll(OrderMix mix, int outstanding) throws IOException, InterruptedException {

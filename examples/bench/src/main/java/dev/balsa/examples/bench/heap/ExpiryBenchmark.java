@@ -36,6 +36,7 @@ public final class ExpiryBenchmark {
   private static final SessionLimits LARGE = SessionLimits.DEFAULT.withMaxBytes(1L << 40);
 
   private final Random random = new Random(1);
+  private final String address = "127.0.0.1:" + Ports.reserve(1);
   private final Figures figures;
   private final int keys;
   private final boolean usesSqlite;
@@ -50,8 +51,7 @@ public final class ExpiryBenchmark {
   /** Adds the figures. The members write below the directory. */
   public void run(Path directory) throws IOException, InterruptedException {
     Duration filling;
-    StateMachine<Applied<Long>> machine = newMachine();
-    try (RaftNode<Applied<Long>> node = start(directory.resolve("full"), machine)) {
+    try (RaftNode<Applied<Long>> node = start(directory.resolve("full"), newMachine())) {
       TypedClient<Long, Long> client = TypedClient.of(Codec.LONG, node);
       Session<Long, Long> session = client.openSession().join();
       send(keys / 2, () -> session.propose(1L));
@@ -59,6 +59,16 @@ public final class ExpiryBenchmark {
       long heapBytes = Usage.heapBytes();
       filling = fill(client);
       figures.add("heap per key, bytes", keys, (double) (Usage.heapBytes() - heapBytes) / keys);
+      long start = System.nanoTime();
+      node.checkState().join();
+      figures.add("state check, ms", keys, (System.nanoTime() - start) / 1e6);
+    }
+    StateMachine<Applied<Long>> machine = newMachine();
+    long restart = System.nanoTime();
+    try (RaftNode<Applied<Long>> node = start(directory.resolve("full"), machine)) {
+      TypedClient<Long, Long> client = TypedClient.of(Codec.LONG, node);
+      keyed(client).join();
+      figures.add("restart, ms", keys, (System.nanoTime() - restart) / 1e6);
       if (!usesSqlite) {
         send(keys, () -> keyed(client)); // until the rows of expired keys go too
         measureRate("keyed commands", () -> keyed(client));
@@ -86,7 +96,6 @@ public final class ExpiryBenchmark {
 
   private RaftNode<Applied<Long>> start(Path directory, StateMachine<Applied<Long>> machine)
       throws IOException {
-    String address = "127.0.0.1:" + Ports.reserve(1);
     return RaftNode.<Applied<Long>>builder()
         .self(1)
         .storage(Wal.in(directory.resolve("log")))

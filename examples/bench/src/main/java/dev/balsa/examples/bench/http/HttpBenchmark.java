@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.bench.http;
 
-import dev.balsa.examples.bench.lasting.AccountMember;
 import dev.balsa.examples.bench.measure.MemberJvm;
 import dev.balsa.examples.bench.measure.Questions;
 import dev.balsa.examples.bench.measure.Spread;

@@ -1,3 +1,3 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Benchmarks of the write-ahead log, and raw writes as their baseline. */
+/** Raw writes and syncs, as the baseline of a log's latency. */
 package dev.balsa.examples.bench.wal;

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.examples.bench.lasting;
+package dev.balsa.examples.bench.http;
 
 import dev.balsa.examples.bench.measure.Questions;
 import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.server.BalsaServer;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
@@ -13,7 +12,7 @@ import org.jspecify.annotations.NullMarked;
 
 /** A server of an account. Its arguments are the id, its directory, and then settings. */
 @NullMarked
-public final class AccountMember implements Questions.Handler {
+final class AccountMember implements Questions.Handler {
   private final BalsaServer<Account.Change, Long, Account> server;
 
   private AccountMember(String[] arguments) throws IOException {
@@ -33,8 +32,6 @@ public final class AccountMember implements Questions.Handler {
     return switch (name) {
       case "is-ready" -> server.isReady() ? 1 : 0;
       case "limit" -> limit(numbers[0], Duration.ofSeconds(numbers[1]));
-      case "heap" -> heapBytes();
-      case "table" -> server.group().node().machineControl().orElseThrow().sessionTablePercent();
       default -> throw new IllegalArgumentException("unknown question: " + name);
     };
   }
@@ -44,10 +41,5 @@ public final class AccountMember implements Questions.Handler {
     SessionLimits limits = SessionLimits.DEFAULT.withMaxBytes(maxBytes).withTimeToLive(timeToLive);
     var changed = server.group().client().changeLimits(limits);
     return changed.handle((none, failure) -> failure == null ? 1 : 0).join();
-  }
-
-  private static long heapBytes() {
-    System.gc();
-    return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
   }
 }

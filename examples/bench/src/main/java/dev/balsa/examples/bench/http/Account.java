@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.examples.bench.lasting;
+package dev.balsa.examples.bench.http;
 
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedStateMachine;
