@@ -66,7 +66,9 @@ public enum ProblemKind {
   /** A host does not answer, and its groups have a quorum without it. */
   HOST_DOWN("no answer from %1$s", "Another failure may cost a quorum."),
   /** A state check has found a difference. */
-  REPLICAS_DIFFER("%2$s: the state differs on %1$s", "Answers depend on the replica."),
+  REPLICAS_DIFFER(
+      "%2$s: the state differs on %1$s",
+      "An odd member takes no calls. Without a majority, answers depend on the replica."),
   /** The codec of a state fails, so that the state can be neither stored nor compared. */
   STATE_UNENCODABLE(
       "%2$s: the state cannot be encoded on %1$s",
