@@ -6,6 +6,7 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class Journal {
   private static final long MAX_BYTES = 32 << 20;
+
+  /** The work that an undo repeats at most in a transaction of the usual length. */
+  private static final long SAVE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Write(String text, @Nullable Object[] values, SqlClock clock) {}
@@ -34,6 +38,12 @@ final class Journal {
 
   /** Whether an undo has lost the savepoint, so that the next may repeat every write again. */
   private boolean hasLostSavepoint;
+
+  /** Whether any command on this connection has been undone by repeating the others. */
+  private boolean hasUndone;
+
+  /** When the first write ran that no savepoint covers. */
+  private long unsavedNanos = System.nanoTime();
 
   private int writesAtMark;
   private long bytesAtMark;
@@ -97,6 +107,23 @@ final class Journal {
     bytesAtMark = bytes;
   }
 
+  /**
+   * Bounds what an undo repeats in a long transaction. Under a savepoint, SQLite copies each
+   * changed page to a temporary file, so only a service that has needed an undo pays for that.
+   */
+  void maybeSave() throws SQLException {
+    if (!hasUndone) {
+      return;
+    }
+    long now = System.nanoTime();
+    if (writes.size() > Math.max(saved, 0) && now - unsavedNanos >= SAVE_NANOS) {
+      save();
+    }
+    if (writes.size() <= Math.max(saved, 0)) {
+      unsavedNanos = now;
+    }
+  }
+
   /** Spares the writes so far from being repeated. */
   void save() throws SQLException {
     if (saved >= 0) {
@@ -112,6 +139,7 @@ final class Journal {
     }
     writes.subList(writesAtMark, writes.size()).clear();
     bytes = bytesAtMark;
+    hasUndone = true;
     repeat(strict);
     save(); // or a batch of many rejections would take quadratic time
   }

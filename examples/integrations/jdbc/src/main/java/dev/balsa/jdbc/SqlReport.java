@@ -45,7 +45,7 @@ record SqlReport<T extends @Nullable Object>(
       if (fault == null) {
         throw e;
       }
-      // With the write buffer, this commit can be the first to meet a full disk. The fault is this
+      // This commit can be the first to meet a full disk. The fault is this
       // member's and not the report's, so the client may repeat it.
       String why =
           "this replica's database cannot begin a report (%s); retry, or use another member"

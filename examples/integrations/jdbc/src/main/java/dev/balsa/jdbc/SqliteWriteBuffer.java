@@ -2,11 +2,14 @@
 package dev.balsa.jdbc;
 
 import java.sql.SQLException;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Enlarges one connection's page cache from a budget for the whole process. A transaction that
- * outgrows the cache writes pages twice, and reads them again at its commit. Not thread-safe.
+ * Enlarges one connection's page cache from a budget for the whole process, and finds how long a
+ * transaction can be until its pages fill that cache. Random keys change the same page twice only
+ * in a long transaction, but one that outgrows the cache writes pages twice, and reads them again
+ * at its commit. Not thread-safe.
  */
 @NullMarked
 final class SqliteWriteBuffer {
@@ -16,8 +19,17 @@ final class SqliteWriteBuffer {
 
   private static final long DEFAULT_CACHE_KIB = 2000;
 
+  /** The range of a transaction's {@link Journal}. The lower end is the host's usual bound. */
+  private static final long MIN_JOURNAL_BYTES = 2 << 20;
+
+  private static final long MAX_JOURNAL_BYTES = 12 << 20;
+
+  /** Commands wait for a commit. This is about as long as they wait for a restart of the WAL. */
+  private static final long MAX_COMMIT_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
+
   private final Sql writer;
   private long shareKib;
+  private long journalBytes = 2 * MIN_JOURNAL_BYTES;
 
   SqliteWriteBuffer(Sql writer) {
     this.writer = writer;
@@ -27,7 +39,7 @@ final class SqliteWriteBuffer {
    * SQLite lets each sort take as much memory as cache_size, beside the cache. So pages get half of
    * the share, of which only changed ones may exceed cache_size, and two sorts fit into the rest.
    *
-   * @return the bytes that a commit can add to the WAL
+   * @return the bytes of changed pages that the cache holds
    */
   long resize(long fileBytes) throws SQLException {
     long kib = BUDGET.take(this, 2 * fileBytes) >> 10;
@@ -37,6 +49,34 @@ final class SqliteWriteBuffer {
       writer.execute("PRAGMA cache_spill = -" + Math.max(DEFAULT_CACHE_KIB, kib / 2));
     }
     return (kib / 2) << 10;
+  }
+
+  /**
+   * A transaction that has just been committed.
+   *
+   * @param journalBytes the size of its {@link Journal}
+   * @param nanos the time of the commit itself
+   */
+  record Commit(long journalBytes, long nanos) {}
+
+  /**
+   * SQLite does not report its changed pages before a commit, so this scales the last transaction.
+   *
+   * @param pageBytes what that one has added to the WAL
+   * @param maxPageBytes what the next one may add
+   * @return the journal's size at which the next one should commit; 0 if it should not be long
+   */
+  long nextJournalBytes(Commit last, long pageBytes, long maxPageBytes) {
+    // An eighth stays free, because a batch ends somewhat beyond the limit.
+    double load =
+        Math.max(pageBytes / (0.875 * maxPageBytes), (double) last.nanos / MAX_COMMIT_NANOS);
+    long lastBytes = Math.min(last.journalBytes, journalBytes);
+    // A transaction that has ended early shares few pages, and says little about a long one.
+    if (load > 1 || lastBytes >= journalBytes * 3 / 4) {
+      long scaled = Math.clamp((long) (lastBytes / load), journalBytes / 2, 2 * journalBytes);
+      journalBytes = Math.clamp(scaled, MIN_JOURNAL_BYTES, MAX_JOURNAL_BYTES);
+    }
+    return journalBytes > MIN_JOURNAL_BYTES ? journalBytes : 0;
   }
 
   void release() {

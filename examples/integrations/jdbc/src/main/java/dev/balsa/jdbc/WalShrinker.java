@@ -12,16 +12,14 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class WalShrinker {
   private final Sql writer;
-  private final long stepBytes;
   private long keptBytes;
 
-  /** The WAL's usual size is two steps. */
-  WalShrinker(Sql writer, long stepBytes) {
+  WalShrinker(Sql writer) {
     this.writer = writer;
-    this.stepBytes = stepBytes;
   }
 
-  void afterCommit(long walBytes, boolean hasBacklog) throws SQLException {
+  /** The WAL's usual size is two steps. */
+  void afterCommit(long walBytes, long stepBytes, boolean hasBacklog) throws SQLException {
     long stepped = stepBytes * Math.max(2, walBytes / stepBytes - 1);
     // What a large command has left goes at once, since that command may have been meant to free
     // space.

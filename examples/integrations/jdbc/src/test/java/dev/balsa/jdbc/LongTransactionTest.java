@@ -3,6 +3,7 @@ package dev.balsa.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import dev.balsa.contract.ManualCluster;
 import dev.balsa.raft.service.Codec;
@@ -15,6 +16,9 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,9 +35,23 @@ class LongTransactionTest {
       super(SqlDatabase.sqlite(), Codec.STRING, Codec.LONG, TABLE);
     }
 
+    Notes(Notes earlier) {
+      this();
+      runUntil(2, earlier);
+    }
+
+    long afterCommit(ManualCluster<Long> cluster) {
+      assertDoesNotThrow(this::commitOpenTransaction);
+      return committed(cluster);
+    }
+
     @Override
     protected Long apply(String body, long index) {
       update("INSERT INTO notes VALUES (?, ?)", index, body);
+      return count();
+    }
+
+    long count() {
       return queryFirst("SELECT COUNT(*) FROM notes", row -> row.getLong(1)).orElseThrow();
     }
   }
@@ -84,7 +102,7 @@ class LongTransactionTest {
   }
 
   @Test
-  void theHostCommitsWhenIdleBeforeAReadAndAtAStop() throws Exception {
+  void theHostCommitsWhenIdleAndAtAStop() throws Exception {
     try (ManualCluster<Long> cluster = new ManualCluster<>(root, Notes::new)) {
       writeAndCommit(cluster);
       write(cluster, "b");
@@ -95,12 +113,28 @@ class LongTransactionTest {
       assertThat(committed(cluster)).isEqualTo(3);
 
       write(cluster, "d");
-      assertThat(cluster.await(cluster.node(1).read(() -> committed(cluster)))).isEqualTo(4);
-
-      write(cluster, "e");
-      assertThat(committed(cluster)).isEqualTo(4);
+      assertThat(committed(cluster)).isEqualTo(3);
       cluster.stop(1);
-      assertThat(committed(cluster)).isEqualTo(5);
+      assertThat(committed(cluster)).isEqualTo(4);
+    }
+  }
+
+  @Test
+  void aReadSeesAllWritesAndCanCommitThemForAConnectionOfItsOwnAlsoInAnEarlierRelease()
+      throws Exception {
+    List<Notes> earlier = new ArrayList<>();
+    Supplier<Notes> releases =
+        () -> {
+          earlier.add(new Notes());
+          return new Notes(earlier.getLast());
+        };
+    try (ManualCluster<Long> cluster = new ManualCluster<>(root, releases)) {
+      writeAndCommit(cluster);
+      write(cluster, "b");
+      Notes notes = earlier.getFirst();
+      Supplier<List<Long>> counts =
+          () -> List.of(notes.count(), committed(cluster), notes.afterCommit(cluster));
+      assertThat(cluster.await(cluster.node(1).read(counts::get))).containsExactly(2L, 1L, 2L);
     }
   }
 

@@ -23,7 +23,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** A machine that is fed log entries directly. A command is the number of a registered lambda. */
@@ -105,7 +104,6 @@ final class Replica extends JdbcMachine<Long, String> implements Timed {
   /** Runs for each time entry, if set. */
   Body onTime;
 
-  Consumer<Replica> beforeRestart = next -> {};
   private final SqlDatabase database;
   private final Log log;
   private final String[] steps;
@@ -137,9 +135,7 @@ final class Replica extends JdbcMachine<Long, String> implements Timed {
     flush().toCompletableFuture().join();
     close();
     String[] all = Stream.concat(Stream.of(steps), Stream.of(appended)).toArray(String[]::new);
-    Replica next = new Replica(database, log, context.directory, context.isStrict, all);
-    beforeRestart.accept(next);
-    return next.start();
+    return new Replica(database, log, context.directory, context.isStrict, all).start();
   }
 
   Path checkpointTo(Path directory) throws IOException {

@@ -236,9 +236,8 @@ class ReportsTest {
   }
 
   @Test
-  void withTheWriteBufferReadsAndReportsSeeEveryAnsweredCommand() throws Exception {
+  void readsAndReportsSeeEveryAnsweredCommand() throws Exception {
     Scripted machine = new Scripted(SqlDatabase.sqlite(), List.of(TABLE));
-    machine.useWriteBuffer();
     group = SoleMember.start(root, machine, options -> {});
     var open = machine.machineControl().orElseThrow().transactions().orElseThrow();
     int uncommittedReads = 0;
@@ -254,7 +253,6 @@ class ReportsTest {
   @Test
   void aReportWhoseCommitMeetsAFullDiskIsRefusedAndCanBeRetried() throws Exception {
     Scripted machine = new Scripted(SqlDatabase.sqlite(), List.of(TABLE));
-    machine.useWriteBuffer();
     group = SoleMember.start(root, machine, options -> {});
     var open = machine.machineControl().orElseThrow().transactions().orElseThrow();
     Sql sql = connectionOf(machine);
@@ -288,7 +286,6 @@ class ReportsTest {
   void aQueryThatLacksSpaceIsRefusedOnlyIfTheCommandsDoNotFitEither(boolean isFull, String reason)
       throws Exception {
     Scripted machine = new Scripted(SqlDatabase.sqlite(), List.of(TABLE));
-    machine.useWriteBuffer();
     group = SoleMember.start(root, machine, options -> {});
     var open = machine.machineControl().orElseThrow().transactions().orElseThrow();
     Sql sql = connectionOf(machine);

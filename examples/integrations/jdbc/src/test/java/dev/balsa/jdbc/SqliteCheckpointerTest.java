@@ -6,6 +6,7 @@ import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.jdbc.SqliteWriteBuffer.Commit;
 import dev.balsa.raft.health.DatabaseNotes;
 import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.TransientStorageException;
@@ -30,6 +31,8 @@ import org.sqlite.SQLiteException;
 class SqliteCheckpointerTest {
   private static final String TABLE = "CREATE TABLE t (id INTEGER PRIMARY KEY, n, content)";
   private static final String WRITE = "REPLACE INTO t VALUES (?, ?, printf('%.1000000c', ?))";
+
+  private static final Commit QUICK = new Commit(0, 0);
 
   @TempDir Path directory;
 
@@ -97,21 +100,68 @@ class SqliteCheckpointerTest {
       sql.execute(TABLE);
       sql.execute("INSERT INTO t VALUES (1, 1, zeroblob(17000000))");
       sql.commit();
-      checkpointer.afterCommit();
+      checkpointer.afterCommit(QUICK);
       sql.execute("INSERT INTO t VALUES (2, 2, zeroblob(5000000))");
       sql.commit();
       Files.write(SqliteSpace.sibling(file, "-wal"), new byte[0]);
 
       assertThatThrownBy(
               () -> {
-                checkpointer.afterCommit(); // may already see the failure
+                checkpointer.afterCommit(QUICK); // may already see the failure
                 reported.get(DEADLINE_SECONDS, TimeUnit.SECONDS);
-                checkpointer.afterCommit();
+                checkpointer.afterCommit(QUICK);
               })
           .isInstanceOf(SQLException.class)
           .hasCauseInstanceOf(TransientStorageException.class);
       assertThat(reported.get(DEADLINE_SECONDS, TimeUnit.SECONDS))
           .hasMessageContainingAll("cannot copy", file.toString());
+    }
+  }
+
+  /** All in MiB. Without spare space, the WAL keeps to the 128 MiB that volumes are sized by. */
+  @ParameterizedTest
+  @CsvSource({
+    "20,20,100000,40,10",
+    "1000,64,100000,256,128",
+    "1000,64,3000,128,32",
+    "1000,32,100000,128,64"
+  })
+  void theWalGrowsWithTheFileItsCacheAndTheFreeSpace(
+      long file, long cache, long free, long bound, long drain) {
+    var limits = SqliteCheckpointer.Limits.of(file << 20, cache << 20, free << 20);
+    assertThat(2 * limits.targetBytes()).isEqualTo(bound << 20);
+    assertThat(limits.drainBytes()).isEqualTo(drain << 20);
+    assertThat(limits.drainBytes() + limits.transactionBytes()).isLessThan(bound << 20);
+  }
+
+  @Test
+  @Tag("slow")
+  void aTransactionIsLongOnlyOnALargeFileWithAShortWalAndWhileItFitsTheCache() throws Exception {
+    Path file = directory.resolve("state.sqlite");
+    DatabaseNotes notes = new DatabaseNotes();
+    try (Sql sql = SqlDatabase.sqlite().connect(file);
+        var checkpointer = new SqliteCheckpointer(sql, file, failure -> {}, () -> true, notes)) {
+      Callable<Boolean> isNextLong =
+          () -> {
+            sql.commit();
+            checkpointer.afterCommit(new Commit(4 << 20, 0));
+            return notes.longTransactionBytes > 0;
+          };
+      sql.execute(TABLE);
+      assertThat(isNextLong.call()).as("on a small file").isFalse();
+      sql.execute("INSERT INTO t (content) VALUES (zeroblob(17000000))");
+      await(isNextLong::call);
+
+      sql.execute("INSERT INTO t (content) VALUES (zeroblob(1000000))");
+      assertThat(checkpointer.wantsCommit()).isFalse();
+      Thread.sleep(20); // the resolution of a file's time
+      sql.execute("INSERT INTO t (content) VALUES (zeroblob(20000000))");
+      assertThat(checkpointer.wantsCommit()).as("beyond the cache").isTrue();
+      try (Sql reader = SqlDatabase.sqlite().connect(file)) {
+        assertThat(reader.strings("SELECT id FROM t")).hasSize(1);
+        assertThat(isNextLong.call()).isFalse();
+        assertThat(isNextLong.call()).as("while a reader keeps the WAL long").isFalse();
+      }
     }
   }
 
@@ -139,7 +189,7 @@ class SqliteCheckpointerTest {
       Callable<Long> commit =
           () -> {
             sql.commit();
-            checkpointer.afterCommit();
+            checkpointer.afterCommit(QUICK);
             return Files.size(file);
           };
       try (Sql reader = SqlDatabase.sqlite().connect(file)) {
@@ -199,7 +249,7 @@ class SqliteCheckpointerTest {
         assertThat(reader.strings("SELECT id FROM t")).isEmpty();
         sql.execute("INSERT INTO t VALUES (0, 0, zeroblob(60000000))");
         sql.commit();
-        checkpointer.afterCommit(); // at twice the target, it waits for a round
+        checkpointer.afterCommit(QUICK); // at twice the target, it waits for a round
       }
       WalCopier copier = (WalCopier) lockOfRounds(checkpointer);
       long backlog = WalCopier.pagesOf(sql).written();
@@ -209,7 +259,7 @@ class SqliteCheckpointerTest {
       for (int commits = 0; WalCopier.pagesOf(sql).written() >= backlog; commits++) {
         assertThat(commits).isLessThan(8);
         delayNextRound(copier);
-        checkpointer.afterCommit();
+        checkpointer.afterCommit(QUICK);
         sql.update("INSERT INTO t (content) VALUES (zeroblob(?))", bytesPerCommit);
         copier.awaitRound();
         if (isOvertaken) {
@@ -235,13 +285,13 @@ class SqliteCheckpointerTest {
         assertThat(reader.strings("SELECT id FROM t")).isEmpty();
         sql.execute("INSERT INTO t VALUES (1, 1, zeroblob(34000000))");
         sql.commit();
-        checkpointer.afterCommit(); // at twice the target, it waits for a round
+        checkpointer.afterCommit(QUICK); // at twice the target, it waits for a round
         assertThat(notes.hasForeignReader).isFalse();
 
         backup.release();
         await(
             () -> {
-              checkpointer.afterCommit();
+              checkpointer.afterCommit(QUICK);
               return notes.hasForeignReader;
             });
       }

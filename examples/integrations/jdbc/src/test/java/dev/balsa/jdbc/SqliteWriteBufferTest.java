@@ -29,4 +29,21 @@ class SqliteWriteBufferTest {
       }
     }
   }
+
+  @Test
+  void theJournalsLimitFollowsThePagesAndTheTimeOfACommit() {
+    SqliteWriteBuffer buffer = new SqliteWriteBuffer(null);
+    assertThat(next(buffer, 4, 32, 10)).as("with pages to spare").isEqualTo(7);
+    assertThat(next(buffer, 1, 4, 10)).as("after an early commit").isEqualTo(7);
+    assertThat(next(buffer, 5, 70, 10)).as("with too many pages").isEqualTo(4);
+    assertThat(next(buffer, 4, 1, 1)).as("it at most doubles").isEqualTo(8);
+    assertThat(next(buffer, 8, 32, 300)).as("after a slow commit").isEqualTo(4);
+    assertThat(next(buffer, 4, 32, 900)).as("not long any more").isZero();
+  }
+
+  /** Sizes are in MiB, and the cache has 64. */
+  private static long next(SqliteWriteBuffer buffer, long journal, long pages, long millis) {
+    var commit = new SqliteWriteBuffer.Commit(journal << 20, millis * 1_000_000);
+    return buffer.nextJournalBytes(commit, pages << 20, 64 << 20) >> 20;
+  }
 }

@@ -175,8 +175,10 @@ class StoppedQueriesTest {
   }
 
   @Test
-  void neitherAWriteNorAReadOverUncommittedCommandsIsStopped() throws IOException {
-    Replica replica = start(SqlDatabase.sqlite(), false, NOTES);
+  void neitherAWriteNorAReadOverUncommittedCommandsBesideAVirtualTableIsStopped()
+      throws IOException {
+    String search = "CREATE VIRTUAL TABLE search USING fts5(body)";
+    Replica replica = start(SqlDatabase.sqlite(), false, NOTES, search);
     String fill = ENDLESS + "INSERT INTO notes (body) SELECT i FROM n LIMIT 5000";
     assertThat(read(replica, 0, () -> replica.update(fill))).isEqualTo(5000);
     replica.allowLongTransactions();
@@ -290,10 +292,7 @@ class StoppedQueriesTest {
   @ValueSource(booleans = {true, false})
   void stoppedReadsOverUncommittedCommandsLoseNothing(boolean isStrict) throws Exception {
     String[] schema = {NOTES, "CREATE TABLE search (body TEXT)"};
-    Replica first = start(SqlDatabase.sqlite(), isStrict, schema);
-    first.beforeRestart = Replica::useWriteBuffer;
-    Replica reading = first.restart();
-    replicas.add(reading);
+    Replica reading = start(SqlDatabase.sqlite(), isStrict, schema);
     reading.allowLongTransactions();
     Replica quiet = start(SqlDatabase.sqlite(), isStrict, schema);
     Field field = JdbcMachine.class.getDeclaredField("statements");

@@ -16,6 +16,12 @@ public final class DatabaseNotes {
   /** Whether reads see its open transaction, and so need no commit. */
   public volatile boolean readsOpenTransaction;
 
+  /**
+   * The heap that its open transaction may hold, if it gains from a longer one than usual;
+   * otherwise 0.
+   */
+  public volatile long longTransactionBytes;
+
   /** Its SQL engine and version, such as "SQLite 3.53.4"; empty without one. */
   public volatile String engine = "";
 

@@ -57,6 +57,9 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
   /** The last index of the open transaction; 0 if every batch is committed. */
   private long openIndex;
 
+  /** The next release, whose database this one shares; null for the newest. */
+  private @Nullable TypedDurableStateMachine<?, ?> newer;
+
   private long openBytes;
   private long maxOpenBytes;
 
@@ -155,6 +158,7 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
 
   private void shareWith(TypedDurableStateMachine<?, ?> copy) {
     Class<?> base = shareDatabaseWith(copy);
+    copy.newer = this;
     new Overrides(getClass(), base).requireNoStateHook("runUntil", Migration.Action.class);
     new Overrides(copy.getClass(), base).requireNoStateHook("runUntil", Migration.Action.class);
   }
@@ -286,9 +290,10 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
   /**
    * The heap, in bytes, that the pending write holds. Override it to let the pending write span
    * batches; {@code flush} and {@code checkpoint} must then begin with {@link
-   * #commitOpenTransaction}. The host commits before a read, when the group is idle or stops, and
-   * at the latest after 5 s, 250 ms of {@code apply}, or 2 MiB (16 MiB for all groups of a host). A
-   * batch also commits once 256 rows of idempotency keys have changed.
+   * #commitOpenTransaction}. The host commits before a read (but not on SQLite), when the group is
+   * idle or stops, and at the latest after 5 s, 250 ms of {@code apply}, or 2 MiB (16 MiB for all
+   * groups of a host). A batch also commits once 2,048 idempotency keys are new, or 256 have
+   * expired.
    *
    * @return {@link Long#MAX_VALUE}, the default, to commit at the end of this batch
    */
@@ -298,6 +303,9 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
 
   /** Commits the batches that {@link #openTransactionBytes} has left open, if there are any. */
   protected final void commitOpenTransaction() throws Exception {
+    if (newer != null) {
+      newer.commitOpenTransaction(); // a kept release writes into its successor's transaction
+    }
     // The writes of an unfinished batch would be stored under an earlier index, and run twice.
     if (openIndex != 0 && !hasUnfinishedBatch) {
       commitUpTo(openIndex);

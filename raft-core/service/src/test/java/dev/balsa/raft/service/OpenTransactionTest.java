@@ -3,6 +3,7 @@ package dev.balsa.raft.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.health.DatabaseNotes;
 import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.NodeState;
@@ -10,6 +11,7 @@ import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.spi.CorruptDataException;
+import dev.balsa.raft.spi.MachineContext;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -23,6 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** When the host commits a transaction that spans batches, and what follows if that fails. */
@@ -35,14 +38,22 @@ class OpenTransactionTest {
   /** It forgets a failed commit and the transaction, and does not commit before a checkpoint. */
   private static final class Spanning extends Total.Durable {
     IOException nextFailure;
+    long heldBytes = 1;
+    DatabaseNotes notes;
 
     Spanning(Path file) {
       super(file);
     }
 
     @Override
+    protected long openDatabase(MachineContext context) throws IOException {
+      notes = context == null ? notes : DatabaseNotes.of(context);
+      return super.openDatabase(context);
+    }
+
+    @Override
     protected long openTransactionBytes() {
-      return 1;
+      return heldBytes;
     }
 
     @Override
@@ -126,6 +137,24 @@ class OpenTransactionTest {
       group.await(group.clientOf(leader).proposeOnce("key " + key, 1L));
     }
     assertThat(machine().total()).isEqualTo(15 + 8 * TickBudget.KEYS);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0,3,16", "8,3,5", "8,9,16", "99,13,16"})
+  void onlyADatabaseThatAsksForItHoldsMoreThanTwoMebibytes(long asked, long held, long committed) {
+    machine().notes.longTransactionBytes = asked << 20;
+    machine().heldBytes = held << 20;
+    group.await(add(1));
+    assertThat(machine().total()).isEqualTo(committed);
+  }
+
+  @Test
+  void anIdleMemberCommitsWithinTwoTicks() {
+    machine().notes.longTransactionBytes = 8 << 20;
+    group.await(add(1));
+    assertThat(machine().total()).isEqualTo(5);
+    group.run(Duration.ofMillis(200));
+    assertThat(machine().total()).isEqualTo(16);
   }
 
   @Test

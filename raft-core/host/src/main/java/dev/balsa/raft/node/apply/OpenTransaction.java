@@ -30,10 +30,13 @@ final class OpenTransaction implements GroupPart {
   private static final long MAX_WORK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /**
-   * The age if no read ends a transaction. With 5 s, commits delayed writes by a second in {@code
-   * bench grown}.
+   * Takes the place of both bounds in a long transaction. With 1 s, {@code bench orders} was a
+   * quarter slower. A longer time would lengthen the commits under a light load.
    */
-  private static final long MAX_BUFFERED_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  private static final long MAX_LONG_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  /** What long transactions leave of the host's heap bound, so that other groups still batch. */
+  private static final long RESERVED_BYTES = 2 * MAX_GROUP_BYTES;
 
   private final HostContext context;
   private final GroupHealth health;
@@ -65,14 +68,17 @@ final class OpenTransaction implements GroupPart {
       beganNanos = nowNanos;
       workNanos = 0;
     }
-    long maxAge = health.databaseNotes().readsOpenTransaction ? MAX_BUFFERED_NANOS : MAX_AGE_NANOS;
+    long longBytes = health.databaseNotes().longTransactionBytes;
+    long ageNanos = nowNanos - beganNanos;
+    boolean isOld =
+        longBytes > MAX_GROUP_BYTES
+            ? ageNanos >= MAX_LONG_NANOS
+            : ageNanos >= MAX_AGE_NANOS || workNanos >= MAX_WORK_NANOS;
     // A replay must meet a full disk or a failed entry again, before the replica serves.
-    boolean isDue =
-        health.suspension().isSuspended()
-            || nowNanos - beganNanos >= maxAge
-            || workNanos >= MAX_WORK_NANOS;
-    long free = MAX_HOST_BYTES - context.uncommittedBytes.get();
-    machine.commitAbove(isDue ? 0 : Math.min(MAX_GROUP_BYTES, bytes + free));
+    boolean isDue = isOld || health.suspension().isSuspended();
+    long available = MAX_HOST_BYTES - context.uncommittedBytes.get() + bytes;
+    long limit = Math.max(MAX_GROUP_BYTES, Math.min(longBytes, available - RESERVED_BYTES));
+    machine.commitAbove(isDue ? 0 : Math.min(limit, available));
   }
 
   void afterBatch(long elapsedNanos) {
