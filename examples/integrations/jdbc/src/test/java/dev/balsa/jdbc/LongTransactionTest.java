@@ -134,7 +134,7 @@ class LongTransactionTest {
       Notes notes = earlier.getFirst();
       Supplier<List<Long>> counts =
           () -> List.of(notes.count(), committed(cluster), notes.afterCommit(cluster));
-      assertThat(cluster.await(cluster.node(1).read(counts::get))).containsExactly(2L, 1L, 2L);
+      assertThat(cluster.await(cluster.node(1).read(counts))).containsExactly(2L, 1L, 2L);
     }
   }
 

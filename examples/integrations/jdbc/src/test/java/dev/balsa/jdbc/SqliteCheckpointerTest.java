@@ -150,7 +150,7 @@ class SqliteCheckpointerTest {
       sql.execute(TABLE);
       assertThat(isNextLong.call()).as("on a small file").isFalse();
       sql.execute("INSERT INTO t (content) VALUES (zeroblob(17000000))");
-      await(isNextLong::call);
+      await(isNextLong);
 
       sql.execute("INSERT INTO t (content) VALUES (zeroblob(1000000))");
       assertThat(checkpointer.wantsCommit()).isFalse();
