@@ -177,7 +177,8 @@ class NewGroupLevelTest {
     try (CapturedLog log = new CapturedLog()) {
       upgrade(1, 1, 2, 3);
       assertThat(log.text())
-          .contains("runs at feature level 8, below level 9, and so lacks strict mode for a SQL");
+          .contains("runs at feature level 8, below level 9, and so lacks recorded facts")
+          .contains("strict mode for a SQL");
     }
   }
 }
