@@ -45,7 +45,7 @@ final class JarHash {
       Pattern.compile(
           String.join(
               "|",
-              "META-INF/(?!services/[^/]+$|(?!maven/).+\\.xml$|[^/]+-named-queries\\.properties$).*",
+              "META-INF/(?!services/[^/]+$|(?!maven/|sbom/).+\\.xml$|[^/]+-named-queries\\.properties$).*",
               "(git|build|build-info|version)\\.(properties|json|txt)|banner\\.txt",
               "(config/)?application(-[^/]+)?\\.(properties|yml|yaml)"));
 

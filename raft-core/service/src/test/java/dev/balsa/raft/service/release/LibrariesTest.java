@@ -165,6 +165,7 @@ class LibrariesTest {
       assertThat(id(shop.with("META-INF/" + path, "a=2")).fits(deployed)).as(path).isFalse();
     }
     assertThat(id(shop.with("META-INF/maven/shop/pom.xml", "2")).fits(id(shop))).isTrue();
+    assertThat(id(shop.with("META-INF/sbom/bom.xml", "2")).fits(id(shop))).isTrue();
   }
 
   @Test
