@@ -39,6 +39,9 @@ final class Journal {
   /** Whether an undo has lost the savepoint, so that the next may repeat every write again. */
   private boolean hasLostSavepoint;
 
+  /** Whether a ROLLBACK clause has ever discarded a savepoint of this connection. */
+  private boolean hasEverLostSavepoint;
+
   /** Whether any command on this connection has been undone by repeating the others. */
   private boolean hasUndone;
 
@@ -124,6 +127,11 @@ final class Journal {
     }
   }
 
+  /** Whether {@link #maybeSave} bounds an undo, as far as the earlier ones show. */
+  boolean keepsSavepoints() {
+    return !hasEverLostSavepoint;
+  }
+
   /** Spares the writes so far from being repeated. */
   void save() throws SQLException {
     if (saved >= 0) {
@@ -174,6 +182,7 @@ final class Journal {
                 .formatted(MAX_BYTES));
       }
       hasLostSavepoint |= saved >= 0;
+      hasEverLostSavepoint |= hasLostSavepoint;
       saved = -1;
     }
     for (Write write : writes.subList(Math.max(saved, 0), writes.size())) {

@@ -56,8 +56,9 @@ final class SqliteWriteBuffer {
    *
    * @param journalBytes the size of its {@link Journal}
    * @param nanos the time of the commit itself
+   * @param keepsSavepoints see {@link Journal#keepsSavepoints}
    */
-  record Commit(long journalBytes, long nanos) {}
+  record Commit(long journalBytes, long nanos, boolean keepsSavepoints) {}
 
   /**
    * SQLite does not report its changed pages before a commit, so this scales the last transaction.
@@ -67,13 +68,20 @@ final class SqliteWriteBuffer {
    * @return the journal's size at which the next one should commit; 0 if it should not be long
    */
   long nextJournalBytes(Commit last, long pageBytes, long maxPageBytes) {
+    if (!last.keepsSavepoints) {
+      return 0; // each rejection could repeat a whole long transaction
+    }
     // An eighth stays free, because a batch ends somewhat beyond the limit.
     double load =
         Math.max(pageBytes / (0.875 * maxPageBytes), (double) last.nanos / MAX_COMMIT_NANOS);
     long lastBytes = Math.min(last.journalBytes, journalBytes);
     // A transaction that has ended early shares few pages, and says little about a long one.
-    if (load > 1 || lastBytes >= journalBytes * 3 / 4) {
-      long scaled = Math.clamp((long) (lastBytes / load), journalBytes / 2, 2 * journalBytes);
+    // But at the lower end the host's usual time ends it early, so nothing else would show that
+    // commits have become quick again.
+    long fittingBytes = (long) (lastBytes / load);
+    boolean mayResume = journalBytes == MIN_JOURNAL_BYTES && fittingBytes > MIN_JOURNAL_BYTES;
+    if (load > 1 || lastBytes >= journalBytes * 3 / 4 || mayResume) {
+      long scaled = Math.clamp(fittingBytes, journalBytes / 2, 2 * journalBytes);
       journalBytes = Math.clamp(scaled, MIN_JOURNAL_BYTES, MAX_JOURNAL_BYTES);
     }
     return journalBytes > MIN_JOURNAL_BYTES ? journalBytes : 0;

@@ -2,6 +2,7 @@
 package dev.balsa.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -38,6 +39,28 @@ class JournalTest {
       }
       assertThat(repeated).containsExactly(10L, 0L);
       assertThat(sql.strings("SELECT count(*) FROM t")).containsExactly("20");
+    }
+  }
+
+  @Test
+  void aRollbackClauseThatDiscardsASavepointIsRememberedAfterTheCommit(@TempDir Path directory)
+      throws Exception {
+    SqlDatabase database = SqlDatabase.sqlite();
+    try (Sql sql = database.connect(directory.resolve("state.sqlite"))) {
+      sql.execute("CREATE TABLE t (n UNIQUE ON CONFLICT ROLLBACK)");
+      sql.commit();
+      Journal journal = new Journal(database, sql);
+      journal.run(INSERT);
+      journal.save();
+      assertThat(journal.keepsSavepoints()).isTrue();
+
+      journal.mark();
+      assertThatThrownBy(() -> journal.run(INSERT)).hasMessageContaining("UNIQUE");
+      journal.undo(null);
+      sql.commit();
+      journal.clear();
+      assertThat(journal.keepsSavepoints()).isFalse();
+      assertThat(sql.strings("SELECT n FROM t")).containsExactly("1");
     }
   }
 }

@@ -32,7 +32,7 @@ class SqliteCheckpointerTest {
   private static final String TABLE = "CREATE TABLE t (id INTEGER PRIMARY KEY, n, content)";
   private static final String WRITE = "REPLACE INTO t VALUES (?, ?, printf('%.1000000c', ?))";
 
-  private static final Commit QUICK = new Commit(0, 0);
+  private static final Commit QUICK = new Commit(0, 0, true);
 
   @TempDir Path directory;
 
@@ -144,7 +144,7 @@ class SqliteCheckpointerTest {
       Callable<Boolean> isNextLong =
           () -> {
             sql.commit();
-            checkpointer.afterCommit(new Commit(4 << 20, 0));
+            checkpointer.afterCommit(new Commit(4 << 20, 0, true));
             return notes.longTransactionBytes > 0;
           };
       sql.execute(TABLE);

@@ -39,11 +39,19 @@ class SqliteWriteBufferTest {
     assertThat(next(buffer, 4, 1, 1)).as("it at most doubles").isEqualTo(8);
     assertThat(next(buffer, 8, 32, 300)).as("after a slow commit").isEqualTo(4);
     assertThat(next(buffer, 4, 32, 900)).as("not long any more").isZero();
+    assertThat(next(buffer, 1, 8, 100)).as("while commits stay slow").isZero();
+    assertThat(next(buffer, 1, 8, 30)).as("once a short one is quick").isEqualTo(4);
+  }
+
+  @Test
+  void noTransactionIsLongOnceSavepointsAreLost() {
+    var commit = new SqliteWriteBuffer.Commit(4 << 20, 1_000_000, false);
+    assertThat(new SqliteWriteBuffer(null).nextJournalBytes(commit, 1 << 20, 64 << 20)).isZero();
   }
 
   /** Sizes are in MiB, and the cache has 64. */
   private static long next(SqliteWriteBuffer buffer, long journal, long pages, long millis) {
-    var commit = new SqliteWriteBuffer.Commit(journal << 20, millis * 1_000_000);
+    var commit = new SqliteWriteBuffer.Commit(journal << 20, millis * 1_000_000, true);
     return buffer.nextJournalBytes(commit, pages << 20, 64 << 20) >> 20;
   }
 }

@@ -9,6 +9,7 @@ import dev.balsa.examples.kv.trial.Ports;
 import dev.balsa.remote.RemoteClient;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,6 +60,13 @@ final class OrderCluster implements Closeable {
       }
     }
     startAll();
+  }
+
+  /** The system may have dropped these files from its cache while another cluster had its turn. */
+  void cacheDatabases() throws IOException {
+    for (int member = 0; member < MEMBERS; member++) {
+      var _ = Files.copy(databaseOf(member), OutputStream.nullOutputStream());
+    }
   }
 
   Path databaseOf(int member) {

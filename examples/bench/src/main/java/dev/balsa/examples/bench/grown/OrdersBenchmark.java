@@ -66,6 +66,8 @@ public final class OrdersBenchmark implements AutoCloseable {
     }
     for (OrderCluster cluster : clusters.values()) {
       cluster.startFilled(orders);
+    }
+    for (OrderCluster cluster : clusters.values()) {
       for (int outstanding : List.of(256, 4)) {
         var _ = measure(cluster, OrderMix.READS, outstanding, setup.warmUp.dividedBy(2));
       }
@@ -119,6 +121,7 @@ public final class OrdersBenchmark implements AutoCloseable {
     for (MemberJvm member : cluster.members) {
       var _ = member.ask("lead", 1);
     }
+    cluster.cacheDatabases();
     try (var client = cluster.newClient(Duration.ofSeconds(30));
         OrderLoad load = new OrderLoad(client, mix)) {
       var _ = load.takeSlowestMillis(); // connects
