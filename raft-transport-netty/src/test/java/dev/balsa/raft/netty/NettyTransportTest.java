@@ -46,6 +46,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
@@ -479,8 +480,12 @@ class NettyTransportTest {
     }
     assertThat(peer(transport).dropped()).isZero();
     assertThat(peer(transport).connected()).isTrue();
+    byte[] mark = {(byte) 0x80};
     while (!transport.isReachable(2)) {
-      peer.readFrame();
+      // The send window opens only with the echoes of its marks.
+      if (Arrays.equals(peer.readFrame(), mark)) {
+        peer.write(mark);
+      }
     }
   }
 
