@@ -37,8 +37,6 @@
 
   <modules>
     <module>raft-core/algorithm</module>
-    <module>raft-core/host</module>
-    <module>raft-core/service</module>
     <module>raft-core</module>
     <module>raft-storage-wal</module>
     <module>raft-transport-netty</module>
@@ -80,7 +78,7 @@
 
     <!-- The number of the preview that this source becomes; see "Releasing" in CONTRIBUTING.md. The scripts read this line. -->
     <balsa.preview>15</balsa.preview>
-    <!-- Set by the three parts of raft-core, so that a new commit does not change their jars and compile them again. -->
+    <!-- Set by raft-algorithm, so that a new commit does not change its jar and compile raft-core again. -->
     <release.record.skip>false</release.record.skip>
 
     <!-- Where the module's jar goes: a module with a script keeps it apart from the others, in target/main. -->
@@ -206,22 +204,6 @@
         <artifactId>raft-algorithm</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
-      </dependency>
-      <dependency>
-        <groupId>dev.balsa</groupId>
-        <artifactId>raft-host</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.balsa</groupId>
-        <artifactId>raft-host</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
-      </dependency>
-      <dependency>
-        <groupId>dev.balsa</groupId>
-        <artifactId>raft-service</artifactId>
-        <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.balsa</groupId>

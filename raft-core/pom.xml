@@ -12,25 +12,27 @@
 
   <artifactId>raft-core</artifactId>
   <name>Balsa Raft core</name>
-  <description>The Raft algorithm, free of IO, and the host that runs it</description>
-
-  <!-- This module gathers algorithm, host and service into one jar and one JPMS module. It compiles only the descriptor. -->
+  <description>The host that runs the Raft algorithm, and the typed services on it</description>
 
   <properties>
     <release.skip>false</release.skip>
-    <test.compiler>${quick.compiler}</test.compiler>
-    <gathered.sources>${project.build.directory}/generated-sources/gathered</gathered.sources>
+    <test.forks>2</test.forks>
+    <test.compiler>${search.compiler}</test.compiler>
   </properties>
 
   <dependencies>
+    <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>raft-algorithm</artifactId>
+    </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
     <dependency>
-      <!-- Makes Maven build the three parts first. The scope keeps them from users, who get their classes in this jar. -->
       <groupId>dev.balsa</groupId>
-      <artifactId>raft-service</artifactId>
+      <artifactId>raft-algorithm</artifactId>
+      <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -54,82 +56,29 @@
       <artifactId>slf4j-simple</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.pcollections</groupId>
+      <artifactId>pcollections</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
-    <!-- For the source and javadoc jars, and for IDEs. -->
-    <sourceDirectory>${gathered.sources}</sourceDirectory>
+    <!-- For the published test jar. -->
+    <testResources>
+      <testResource>
+        <directory>src/test/resources</directory>
+      </testResource>
+      <testResource>
+        <directory>${maven.multiModuleProjectDirectory}</directory>
+        <targetPath>META-INF</targetPath>
+        <includes>
+          <include>LICENSE</include>
+          <include>NOTICE</include>
+        </includes>
+      </testResource>
+    </testResources>
     <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-antrun-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>gather-main</id>
-            <phase>generate-sources</phase>
-            <goals>
-              <goal>run</goal>
-            </goals>
-            <configuration>
-              <!-- "sync" also removes the copy of a file that has been deleted. -->
-              <target>
-                <sync todir="${gathered.sources}" granularity="0">
-                  <fileset dir="src/main/java"/>
-                  <fileset dir="algorithm/src/main/java" excludes="module-info.java"/>
-                  <fileset dir="host/src/main/java" excludes="module-info.java"/>
-                  <fileset dir="service/src/main/java" excludes="module-info.java"/>
-                </sync>
-                <sync todir="${project.build.outputDirectory}" granularity="0">
-                  <fileset dir="algorithm/target/classes" excludes="module-info.class META-INF/**"/>
-                  <fileset dir="host/target/classes" excludes="module-info.class META-INF/**"/>
-                  <fileset dir="service/target/classes" excludes="module-info.class META-INF/**"/>
-                  <preserveintarget includes="module-info.class META-INF/**"/>
-                </sync>
-                <copy todir="${project.build.testOutputDirectory}/META-INF">
-                  <fileset dir="${maven.multiModuleProjectDirectory}" includes="LICENSE NOTICE"/>
-                </copy>
-              </target>
-            </configuration>
-          </execution>
-          <execution>
-            <id>gather-test-fixtures</id>
-            <phase>generate-test-resources</phase>
-            <goals>
-              <goal>run</goal>
-            </goals>
-            <configuration>
-              <target>
-                <copy todir="${project.build.testOutputDirectory}" granularity="0" includeEmptyDirs="false">
-                  <fileset dir="algorithm/target/test-classes" excludes="**/*Test.class **/*Test$*.class" erroronmissingdir="false"/>
-                  <fileset dir="host/target/test-classes" excludes="**/*Test.class **/*Test$*.class" erroronmissingdir="false"/>
-                  <fileset dir="service/target/test-classes" excludes="**/*Test.class **/*Test$*.class" erroronmissingdir="false"/>
-                </copy>
-              </target>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <configuration>
-          <includes>
-            <include>module-info.java</include>
-          </includes>
-        </configuration>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- PlantedChangesTest runs the parts' tests against injected bugs. -->
-          <additionalClasspathElements combine.children="append">
-            <element>${project.basedir}/algorithm/target/test-classes</element>
-            <element>${project.basedir}/host/target/test-classes</element>
-            <element>${project.basedir}/service/target/test-classes</element>
-          </additionalClasspathElements>
-        </configuration>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
@@ -154,6 +103,10 @@
             </goals>
             <configuration>
               <attach>false</attach>
+              <excludes>
+                <exclude>**/*Test.class</exclude>
+                <exclude>**/*Test$*.class</exclude>
+              </excludes>
             </configuration>
           </execution>
         </executions>

@@ -21,7 +21,7 @@ def main(out):
     modules = [Path(name) for name in re.findall(r"<module>(.*)</module>", Path("pom.xml").read_text())]
     modules = [module for module in modules if artifact_of(module / "src")]
     # The contract suites are published in raft-core's test jar.
-    test_roots = [module / "src/test/java" for module in modules if module.parts[0] == "raft-core"]
+    test_roots = [Path("raft-core/src/test/java")]
     roots = [module / "src/main/java" for module in modules] + test_roots
     types = re.findall(r"^(?:recommended|advanced) (\S+)", Path("docs/5-reference/api-types.txt").read_text(), re.M)
 

@@ -101,6 +101,12 @@
     </dependency>
     <dependency>
       <groupId>dev.balsa</groupId>
+      <artifactId>raft-algorithm</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
       <artifactId>simulator</artifactId>
       <scope>test</scope>
     </dependency>

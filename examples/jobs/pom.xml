@@ -78,6 +78,12 @@
     </dependency>
     <dependency>
       <groupId>dev.balsa</groupId>
+      <artifactId>raft-algorithm</artifactId>
+      <scope>test</scope>
+      <type>test-jar</type>
+    </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
       <artifactId>simulator</artifactId>
       <scope>test</scope>
     </dependency>

@@ -46,6 +46,12 @@
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>raft-algorithm</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
         <dependency>
           <groupId>dev.balsa</groupId>
           <artifactId>ledger</artifactId>

@@ -47,10 +47,23 @@
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
-            <!-- The fixtures that the tests of other modules share. -->
+            <!-- A placeholder for "mvn compile", as in raft-core's POM. -->
+            <id>attach-test-jar</id>
+            <phase>compile</phase>
             <goals>
               <goal>test-jar</goal>
             </goals>
+          </execution>
+          <execution>
+            <!-- The fixtures that other modules share, and the tests that raft-core runs against injected bugs. -->
+            <id>fill-test-jar</id>
+            <phase>test-compile</phase>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+            <configuration>
+              <attach>false</attach>
+            </configuration>
           </execution>
         </executions>
       </plugin>

@@ -58,6 +58,12 @@
     </dependency>
     <dependency>
       <groupId>dev.balsa</groupId>
+      <artifactId>raft-algorithm</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
       <artifactId>raft-storage-wal</artifactId>
       <scope>test</scope>
     </dependency>

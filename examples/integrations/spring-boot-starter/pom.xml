@@ -121,6 +121,12 @@
       <type>test-jar</type>
     </dependency>
     <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>raft-algorithm</artifactId>
+      <scope>test</scope>
+      <type>test-jar</type>
+    </dependency>
+    <dependency>
       <groupId>com.tngtech.archunit</groupId>
       <artifactId>archunit-junit5</artifactId>
       <scope>test</scope>

@@ -243,7 +243,7 @@ balsa_is_outdated() {
   local sources=("$BALSA_ROOT/pom.xml")
   for module; do
     sources+=("$BALSA_ROOT/$module/pom.xml" "$BALSA_ROOT/$module/src/main")
-    [ "$module" != raft-core ] || sources+=("$BALSA_ROOT"/raft-core/{algorithm,host,service}/{pom.xml,src/main})
+    [ "$module" != raft-core ] || sources+=("$BALSA_ROOT"/raft-core/algorithm/{pom.xml,src/main})
   done
   # Directories count too: their time tells of a source that was deleted.
   [ -n "$(find "${sources[@]}" -newer "$stamp" -print -quit 2>/dev/null)" ]
@@ -259,7 +259,8 @@ balsa_is_packaged() {
   # Without -am, Maven takes the other modules from its local repository, where they can be of any age.
   ! grep -qE '/dev/balsa/[^/:]+/[0-9][^/:]*/[^/:]+\.jar' "$target/packaged.txt" || return 1
   for module in "${@:2}"; do
-    if [ "$module" = raft-core ]; then modules+=(raft-core/{algorithm,host,service}); else modules+=("$module"); fi
+    modules+=("$module")
+    [ "$module" != raft-core ] || modules+=(raft-core/algorithm)
   done
   # A build of only some modules may also have used an earlier jar in the checkout.
   for module in "${modules[@]}"; do

@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The Raft algorithm, free of IO, and the host that runs it. */
-@SuppressWarnings("module") // the simulator is not there when the core is compiled
+/** The host that runs the Raft algorithm, and the typed services on it. */
+@SuppressWarnings("module") // the modules above this one are not there when it is compiled
 module dev.balsa.raft {
+  requires transitive dev.balsa.raft.algorithm;
   requires org.slf4j;
   requires static org.jspecify;
 
-  exports dev.balsa.raft;
   exports dev.balsa.raft.backup;
   exports dev.balsa.raft.diagnosis;
-  exports dev.balsa.raft.lease;
-  exports dev.balsa.raft.message;
-  exports dev.balsa.raft.model;
   exports dev.balsa.raft.node;
   exports dev.balsa.raft.node.threads;
   exports dev.balsa.raft.service;
@@ -18,7 +15,6 @@ module dev.balsa.raft {
   exports dev.balsa.raft.spi;
   exports dev.balsa.raft.spi.dns;
   exports dev.balsa.raft.tls;
-  exports dev.balsa.raft.trace;
   exports dev.balsa.raft.backup.replay to
       dev.balsa.server;
   exports dev.balsa.raft.digest to
@@ -52,8 +48,6 @@ module dev.balsa.raft {
       dev.balsa.remote,
       dev.balsa.server;
   exports dev.balsa.raft.service.snapshot to
-      dev.balsa.raft.simulator;
-  exports dev.balsa.raft.state to
       dev.balsa.raft.simulator;
   exports dev.balsa.raft.tls.pem to
       dev.balsa.raft.netty,

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * The Raft algorithm alone. The module {@code dev.balsa.raft} contains the same packages, so an
- * application uses one of the two.
- */
+/** The Raft algorithm alone: deterministic, and free of threads, clocks and I/O. */
+@SuppressWarnings("module") // the modules above this one are not there when it is compiled
 module dev.balsa.raft.algorithm {
   requires static org.jspecify;
 
@@ -11,4 +9,9 @@ module dev.balsa.raft.algorithm {
   exports dev.balsa.raft.message;
   exports dev.balsa.raft.model;
   exports dev.balsa.raft.trace;
+  exports dev.balsa.raft.quorum to
+      dev.balsa.raft;
+  exports dev.balsa.raft.state to
+      dev.balsa.raft,
+      dev.balsa.raft.simulator;
 }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 /** The package rules for an application of the library. Its module extends this class. */
 public abstract class PackageRules {
   private static final List<String> LIBRARIES =
-      List.of("raft-core", "raft-storage-wal", "raft-transport-netty");
+      List.of("raft-core/algorithm", "raft-core", "raft-storage-wal", "raft-transport-netty");
   private static final Pattern EXPORT = Pattern.compile("exports ([\\w.]+)(?: to([^;]+))?;");
 
   private final JavaClasses classes;

@@ -32,23 +32,13 @@ final class PublishedSources {
         matches("<module>(.*)</module>", Files.readString(root.resolve("pom.xml")));
     for (String module : modules) {
       if (Files.readString(root.resolve(module + "/pom.xml")).contains("<release.skip>false<")) {
-        // raft-core gathers the modules in its subdirectories.
-        Map<String, String> own = new TreeMap<>();
-        for (String part : modules) {
-          if (Path.of(part).startsWith(module)) {
-            own.putAll(read(root.resolve(part + "/src/main/java"), ""));
-          }
-        }
+        Map<String, String> own = read(root.resolve(module + "/src/main/java"), "");
         exportedPackages.addAll(exports(root.resolve(module), own.keySet()));
         sources.putAll(own);
       }
     }
     exportedPackages.add(CONTRACTS);
-    for (String module : modules) {
-      if (module.startsWith("raft-core")) {
-        sources.putAll(read(root.resolve(module + "/src/test/java"), CONTRACTS));
-      }
-    }
+    sources.putAll(read(root.resolve("raft-core/src/test/java"), CONTRACTS));
   }
 
   /** The text of each source file, by the qualified name of its type. */

@@ -34,10 +34,9 @@ public final class ScenarioTags {
     return at;
   }
 
-  /** The files of a module's main sources. Those of raft-core are in its three parts. */
+  /** The files of a module's main sources. Those of raft-core include the algorithm's. */
   public static Stream<Path> mainSources(Path module) throws IOException {
-    List<String> parts =
-        module.endsWith("raft-core") ? List.of("algorithm", "host", "service") : List.of("");
+    List<String> parts = module.endsWith("raft-core") ? List.of("algorithm", "") : List.of("");
     List<Path> sources = new ArrayList<>();
     for (String part : parts) {
       try (Stream<Path> files = Files.walk(module.resolve(part).resolve("src/main/java"))) {

@@ -125,7 +125,7 @@ class SnippetsTest {
     List<Page> pages = new ArrayList<>(List.of(Page.read("README.md")));
     pages.add(Page.read("examples/ledger/README.md"));
     pages.add(Page.read("maelstrom/README.md"));
-    pages.add(Page.read("raft-core/host/SHARED-STATE.md"));
+    pages.add(Page.read("raft-core/SHARED-STATE.md"));
     for (String folder : List.of("docs", "examples/kv/docs", "maelstrom/traceability")) {
       for (Path file : files(Page.ROOT.resolve(folder), ".md")) {
         if (!file.equals(RECIPE)) {

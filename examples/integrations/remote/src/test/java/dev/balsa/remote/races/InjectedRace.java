@@ -15,7 +15,7 @@ enum InjectedRace {
   SLEEP_FLAG(
       Scenario.WAKE_UPS,
       "waits for a timer",
-      "raft-core/host/src/main/java/dev/balsa/raft/node/threads/AgentRunner.java",
+      "raft-core/src/main/java/dev/balsa/raft/node/threads/AgentRunner.java",
       Map.of(
           "isSleeping = true;", "",
           "long due = agent.dueNanos();", "isSleeping = true; long due = agent.dueNanos();")),
@@ -24,14 +24,14 @@ enum InjectedRace {
   SIGNAL(
       Scenario.INBOX,
       "waits for a timer",
-      "raft-core/host/src/main/java/dev/balsa/raft/node/sched/Signal.java",
+      "raft-core/src/main/java/dev/balsa/raft/node/sched/Signal.java",
       Map.of("isRaised.set(false);", "", "action.run();", "action.run(); isRaised.set(false);")),
 
   /** A caller looks whether the inbox is closed before it queues its request. */
   INBOX(
       Scenario.INBOX,
       "never ends",
-      "raft-core/host/src/main/java/dev/balsa/raft/node/request/RequestInbox.java",
+      "raft-core/src/main/java/dev/balsa/raft/node/request/RequestInbox.java",
       Map.of(
           "arrived.add(request);", "boolean wasClosed = isClosed; arrived.add(request);",
           "if (isClosed) {", "if (wasClosed) {")),

@@ -25,8 +25,7 @@ class TroubleshootingPageTest {
                     "examples/kv",
                     "examples/kv-client",
                     "raft-core/algorithm",
-                    "raft-core/host",
-                    "raft-core/service",
+                    "raft-core",
                     "raft-storage-wal",
                     "raft-transport-netty"))
             .results()

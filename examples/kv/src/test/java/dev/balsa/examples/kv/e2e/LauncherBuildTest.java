@@ -36,8 +36,7 @@ class LauncherBuildTest {
       List.of(
           "examples/integrations/remote",
           "raft-core/algorithm",
-          "raft-core/host",
-          "raft-core/service",
+          "raft-core",
           "raft-transport-netty");
 
   private static final Instant CLONED = Instant.parse("2020-01-01T00:00:00Z");
@@ -126,7 +125,7 @@ class LauncherBuildTest {
     run(ADMIN_SCRIPT).succeeds();
     write(SOURCE, "changed", PACKAGED.plusSeconds(1));
     write(ADMIN + "/target/started", "", PACKAGED.plusSeconds(2));
-    write("raft-core/host/target/library-1.jar", "", PACKAGED.plusSeconds(2));
+    write("raft-core/algorithm/target/library-1.jar", "", PACKAGED.plusSeconds(2));
     write(ADMIN + "/target/main/tool-1.jar", "second", PACKAGED.plusSeconds(3));
     write(ADMIN + "/target/packaged.txt", "", PACKAGED.plusSeconds(4));
 
@@ -158,7 +157,7 @@ class LauncherBuildTest {
 
   @Test
   void buildsIfTheBuildUsedAnOutdatedJar() throws IOException {
-    write("raft-core/host/target/library-1.jar", "", CLONED.minusSeconds(1));
+    write("raft-core/algorithm/target/library-1.jar", "", CLONED.minusSeconds(1));
     assertBuilds();
   }
 
