@@ -9,6 +9,8 @@ module dev.balsa.raft.algorithm {
   exports dev.balsa.raft.message;
   exports dev.balsa.raft.model;
   exports dev.balsa.raft.trace;
+  exports dev.balsa.raft.hosted to
+      dev.balsa.raft;
   exports dev.balsa.raft.quorum to
       dev.balsa.raft;
   exports dev.balsa.raft.state to

@@ -15,7 +15,7 @@ import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.Architectures.LayeredArchitecture;
-import dev.balsa.raft.RawNode;
+import dev.balsa.raft.hosted.HostedNode;
 import dev.balsa.raft.node.context.GroupCore;
 import java.util.List;
 import java.util.Set;
@@ -149,14 +149,14 @@ class HostLayersTest {
           .haveNameNotMatching(NODE + "\\.(context\\.GroupCore|host\\.(Group|Machine)Start)")
           .should()
           .dependOnClassesThat()
-          .belongToAnyOf(RawNode.class);
+          .belongToAnyOf(HostedNode.class);
 
   /** GroupStart and MachineStart use it only until the group runs. */
   @ArchTest
   static final ArchRule onlyGroupCoreKeepsARawNode =
       fields()
           .that()
-          .haveRawType(RawNode.class)
+          .haveRawType(HostedNode.class)
           .and()
           .areDeclaredInClassesThat()
           .resideInAPackage(NODE + "..")
@@ -173,7 +173,7 @@ class HostLayersTest {
           .and()
           .areNotPrivate()
           .should()
-          .haveRawReturnType(RawNode.class);
+          .haveRawReturnType(HostedNode.class);
 
   @ArchTest
   static final ArchRule requestsDoNotKnowTheirGroup =

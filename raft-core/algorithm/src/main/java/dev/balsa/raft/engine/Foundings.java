@@ -69,7 +69,7 @@ public final class Foundings {
     sink.put(isUnnamed);
   }
 
-  /** See {@link dev.balsa.raft.RawNode#setFoundingId}. */
+  /** See {@link dev.balsa.raft.hosted.HostedNode#setFoundingId}. */
   public void setId(long id) {
     drawn = id;
   }
@@ -161,7 +161,7 @@ public final class Foundings {
 
   // ---------------------------------------------------------------- recovery from a lost quorum
 
-  /** See {@link dev.balsa.raft.RawNode#beginRefounding}. */
+  /** See {@link dev.balsa.raft.hosted.HostedNode#beginRefounding}. */
   public void beginRefounding(Membership next, long term) {
     EntryId id = new EntryId(term, raft.log().lastIndex() + 1);
     if (term <= raft.term()
@@ -197,7 +197,7 @@ public final class Foundings {
     }
   }
 
-  /** See {@link dev.balsa.raft.RawNode#finishRefounding}. */
+  /** See {@link dev.balsa.raft.hosted.HostedNode#finishRefounding}. */
   public void finishRefounding(SnapshotMetadata first) {
     if (isRefounding() && first.index() == raft.membership().founding().index()) {
       raft.requests().repair().onReset(first);
@@ -206,12 +206,12 @@ public final class Foundings {
     }
   }
 
-  /** See {@link dev.balsa.raft.RawNode#successorFounding}. */
+  /** See {@link dev.balsa.raft.hosted.HostedNode#successorFounding}. */
   public Founding successor() {
     return isSuperseded() ? reported : Founding.NONE;
   }
 
-  /** See {@link dev.balsa.raft.RawNode#setSuperseded}. */
+  /** See {@link dev.balsa.raft.hosted.HostedNode#setSuperseded}. */
   public void setSuperseded(boolean isSuperseded) {
     if (isSuperseded && isFounded() && !isSuperseded()) {
       reported = own().successor(0, 0);

@@ -106,7 +106,7 @@ public final class Raft {
     return new Raft(this);
   }
 
-  /** Tells the whole state. See {@link dev.balsa.raft.RawNode#encodeState}. */
+  /** Tells the whole state. See {@link dev.balsa.raft.hosted.HostedNode#encodeState}. */
   void encodeState(StateSink sink, long lastNumber) {
     changes.encodeState(sink, lastNumber);
     out.encodeState(sink);
@@ -148,7 +148,7 @@ public final class Raft {
   }
 
   /** Who hears everything, null for nobody. */
-  TraceSink trace() {
+  public TraceSink trace() {
     return trace;
   }
 

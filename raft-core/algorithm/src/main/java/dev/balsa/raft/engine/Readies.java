@@ -8,7 +8,9 @@ import dev.balsa.raft.model.HardState;
 import dev.balsa.raft.model.IndexRange;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Persist;
+import dev.balsa.raft.model.RaftConfig;
 import dev.balsa.raft.model.Ready;
+import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.SoftState;
@@ -53,6 +55,26 @@ public final class Readies {
     this.handedOut = raft.durableState();
     this.toldRole = raft.role().type();
     this.toldMembership = null;
+  }
+
+  /** Starts a member; the constructor of {@link dev.balsa.raft.RawNode} describes the arguments. */
+  public static Readies start(RaftConfig config, RecoveredLog log, long applied, TraceSink trace) {
+    // Both runs would use the same request ids, so a late reply could answer a new request.
+    if (!config.hasBootEpoch() && log.hardState().term() > 0) {
+      throw new IllegalArgumentException(
+          "this log was used before (term="
+              + log.hardState().term()
+              + "), and bootEpoch is not set, so a late reply could cause a stale read;"
+              + " pass RaftConfig.Builder.bootEpoch a number above that of every earlier start,"
+              + " where a start without one counts as 1");
+    }
+    TraceSink copying = trace == null ? null : event -> trace.on(Payloads.copy(event));
+    return new Readies(new Raft(config, log.orOutsider(), applied, copying));
+  }
+
+  /** The member whose effects these are. */
+  public Raft raft() {
+    return raft;
   }
 
   private Readies(Raft raft, Readies other) {

@@ -80,12 +80,12 @@ public final class Replacements {
     sink.put(hasResumed);
   }
 
-  /** See {@link dev.balsa.raft.RawNode#enableReplacement}. */
+  /** See {@link dev.balsa.raft.hosted.HostedNode#enableReplacement}. */
   public void enable() {
     isEnabled = true;
   }
 
-  /** See {@link dev.balsa.raft.RawNode#startAsReplacement}. */
+  /** See {@link dev.balsa.raft.hosted.HostedNode#startAsReplacement}. */
   public void begin(boolean mayBeNewGroup) {
     enable();
     if (isBound()) {
@@ -96,13 +96,13 @@ public final class Replacements {
     maybeQueryFounders();
   }
 
-  /** See {@link dev.balsa.raft.RawNode#withdraw}. */
+  /** See {@link dev.balsa.raft.hosted.HostedNode#withdraw}. */
   public void withdraw() {
     state = State.LOST;
     raft.elections().becomeFollower(raft.term(), 0);
   }
 
-  /** See {@link dev.balsa.raft.RawNode#resume}. */
+  /** See {@link dev.balsa.raft.hosted.HostedNode#resume}. */
   public void resume(long term) {
     TraceSink trace = raft.trace();
     if (trace != null) {

@@ -35,6 +35,7 @@ class ArchitectureTest {
     ROOT + ".membership..",
     ROOT + ".log..",
     ROOT + ".engine..",
+    ROOT + ".hosted..",
     ROOT + ".trace.."
   };
 

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.calls;
 
+import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import dev.balsa.raft.RawNode;
+import dev.balsa.raft.hosted.HostedNode;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.testkit.TestNode;
@@ -29,9 +31,9 @@ class EveryCallTest {
   void everyPublicMethodIsClassified() {
     Set<String> classified = new TreeSet<>(TESTED_HERE);
     HostCalls.all().forEach(call -> classified.add(call.method()));
-    assertThat(Arrays.stream(RawNode.class.getDeclaredMethods()))
-        .filteredOn(method -> Modifier.isPublic(method.getModifiers()))
-        .map(method -> method.getName() + "/" + method.getParameterCount())
+    assertThat(Stream.of(RawNode.class, HostedNode.class).flatMap(type -> Arrays.stream(type.getDeclaredMethods()))
+        .filter(method -> Modifier.isPublic(method.getModifiers()))
+        .map(method -> method.getName() + "/" + method.getParameterCount()).distinct())
         .containsExactlyInAnyOrderElementsOf(classified);
   }
 
@@ -62,7 +64,7 @@ class EveryCallTest {
   @ParameterizedTest
   @EnumSource
   void readyMayBeCalledWithNothingToDo(Moment moment) {
-    RawNode raw = moment.reach().raw();
+    HostedNode raw = moment.reach().raw();
     long number = raw.ready().number();
     assertThat(raw.readyNoCopy().number()).isEqualTo(number + 1);
   }
@@ -70,7 +72,7 @@ class EveryCallTest {
   @ParameterizedTest
   @EnumSource
   void aSnapshotCanBeTakenWhereverCanSnapshotAtSaysSo(Moment moment) {
-    RawNode raw = moment.reach().raw();
+    HostedNode raw = moment.reach().raw();
     Status status = raw.status();
     for (long index = 0; index <= status.last().index() + 1; index++) {
       boolean isApplied = index >= status.snapshotIndex() && index <= status.appliedIndex();
@@ -87,7 +89,7 @@ class EveryCallTest {
   void duringAnInstallNoSnapshotIsDueAndCompactionIsIgnored(Moment moment) {
     SnapshotMetadata overtaken = Moment.FOLLOWER.reach().raw().snapshotMetadata(2);
     TestNode node = moment.reach();
-    RawNode raw = node.raw();
+    HostedNode raw = node.raw();
     assertThat(raw.canSnapshotAt(node.machineIndex())).isFalse();
     assertThatIllegalArgumentException()
         .isThrownBy(() -> raw.snapshotMetadata(node.machineIndex()))

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.calls;
 
-import dev.balsa.raft.RawNode;
+import dev.balsa.raft.hosted.HostedNode;
 import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.FetchRequest;
@@ -18,10 +18,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Calls that a correct host can make at any moment, for each public method of {@link RawNode}. */
+/** Calls that a correct host can make at any moment, for each public method of {@link HostedNode}. */
 final class HostCalls {
   /** One call; {@code method} is the name and the number of parameters, such as "tick/0". */
-  record Call(String method, Consumer<RawNode> action) {}
+  record Call(String method, Consumer<HostedNode> action) {}
 
   private static final RequestId REQUEST = new RequestId(1, 1);
   private static final List<byte[]> COMMANDS = List.of(new byte[] {1});
@@ -45,26 +45,26 @@ final class HostCalls {
     return all.calls;
   }
 
-  private void add(String method, Consumer<RawNode> action) {
+  private void add(String method, Consumer<HostedNode> action) {
     calls.add(new Call(method, action));
   }
 
   private void addQueries() {
-    add("copy/0", RawNode::copy);
+    add("copy/0", HostedNode::copy);
     add("encodeState/1", raw -> NumberSink.encodingOf(raw::encodeState));
-    add("status/0", RawNode::status);
-    add("hasReady/0", RawNode::hasReady);
-    add("ticksUntilDue/0", RawNode::ticksUntilDue);
-    add("needsClock/0", RawNode::needsClock);
-    add("readLease/0", RawNode::readLease);
-    add("isAbstaining/0", RawNode::isAbstaining);
-    add("hasLostEntries/0", RawNode::hasLostEntries);
-    add("isRefounding/0", RawNode::isRefounding);
-    add("successorFounding/0", RawNode::successorFounding);
-    add("isRestoring/0", RawNode::isRestoring);
-    add("snapshotWantedAt/0", RawNode::snapshotWantedAt);
-    add("firstCorruptIndex/0", RawNode::firstCorruptIndex);
-    add("membershipBeforeTorn/0", RawNode::membershipBeforeTorn);
+    add("status/0", HostedNode::status);
+    add("hasReady/0", HostedNode::hasReady);
+    add("ticksUntilDue/0", HostedNode::ticksUntilDue);
+    add("needsClock/0", HostedNode::needsClock);
+    add("readLease/0", HostedNode::readLease);
+    add("isAbstaining/0", HostedNode::isAbstaining);
+    add("hasLostEntries/0", HostedNode::hasLostEntries);
+    add("isRefounding/0", HostedNode::isRefounding);
+    add("successorFounding/0", HostedNode::successorFounding);
+    add("isRestoring/0", HostedNode::isRestoring);
+    add("snapshotWantedAt/0", HostedNode::snapshotWantedAt);
+    add("firstCorruptIndex/0", HostedNode::firstCorruptIndex);
+    add("membershipBeforeTorn/0", HostedNode::membershipBeforeTorn);
     add("cachedEntries/1", raw -> raw.cachedEntries(List.of(EntryId.ZERO, raw.status().last())));
     add("isOfOtherFounding/1", raw -> raw.isOfOtherFounding(Peer.of(2, 1).saysTimeoutNow(1)));
     for (long id : IDS) {
@@ -77,7 +77,7 @@ final class HostCalls {
   }
 
   private void addTime() {
-    add("tick/0", RawNode::tick);
+    add("tick/0", HostedNode::tick);
     add("advance/1", raw -> raw.advance(100));
     add("observeClock/1", raw -> raw.observeClock(1_000_000_000));
   }
@@ -90,9 +90,9 @@ final class HostCalls {
     add("forward/2", raw -> raw.forward(REQUEST, COMMANDS));
     add("forwardNoCopy/2", raw -> raw.forwardNoCopy(REQUEST, COMMANDS));
     add("readIndex/1", raw -> raw.readIndex(REQUEST));
-    add("campaign/0", RawNode::campaign);
-    add("stepDownAndCampaign/0", RawNode::stepDownAndCampaign);
-    add("hastenElection/0", RawNode::hastenElection);
+    add("campaign/0", HostedNode::campaign);
+    add("stepDownAndCampaign/0", HostedNode::stepDownAndCampaign);
+    add("hastenElection/0", HostedNode::hastenElection);
     for (long id : IDS) {
       add("transferLeadership/1", raw -> raw.transferLeadership(id));
       add("unreachable/1", raw -> raw.unreachable(id));
@@ -145,7 +145,7 @@ final class HostCalls {
     add("storageFull/1", raw -> raw.storageFull(true));
     add("setInflightLimits/2", raw -> raw.setInflightLimits(1, 1));
     add("setEntryCacheBytes/1", raw -> raw.setEntryCacheBytes(0));
-    add("requireSnapshotForEmptyPeers/0", RawNode::requireSnapshotForEmptyPeers);
+    add("requireSnapshotForEmptyPeers/0", HostedNode::requireSnapshotForEmptyPeers);
     add("setRecentCommit/1", raw -> raw.setRecentCommit(1));
     add("setFoundingFeatureLevel/1", raw -> raw.setFoundingFeatureLevel(3));
     add("setFoundingId/1", raw -> raw.setFoundingId(77));
@@ -155,8 +155,8 @@ final class HostCalls {
   }
 
   private void addRepairs() {
-    add("restoreFromLeader/0", RawNode::restoreFromLeader);
-    add("onStateLost/0", RawNode::onStateLost);
+    add("restoreFromLeader/0", HostedNode::restoreFromLeader);
+    add("onStateLost/0", HostedNode::onStateLost);
     add("setCorruptEntries/2", raw -> raw.setCorruptEntries(List.of(raw.status().last()), true));
     add(
         "setTornEntries/2",
@@ -166,11 +166,11 @@ final class HostCalls {
           raw.campaign();
         });
     add("setForgottenLog/1", raw -> raw.setForgottenLog(TestNode.id(1, 5)));
-    add("enableReplacement/0", RawNode::enableReplacement);
+    add("enableReplacement/0", HostedNode::enableReplacement);
     add("startAsReplacement/1", raw -> raw.startAsReplacement(false));
     add("setSuperseded/1", raw -> raw.setSuperseded(true));
     add("setSuperseded/1", raw -> raw.setSuperseded(false));
-    add("withdraw/0", RawNode::withdraw);
+    add("withdraw/0", HostedNode::withdraw);
     add("resume/1", raw -> raw.resume(raw.status().hardState().term() + 1));
   }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.explorer;
 
-import dev.balsa.raft.RawNode;
+import dev.balsa.raft.hosted.HostedNode;
 import dev.balsa.raft.message.AppendEntriesResponse;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.RepairResponse;
@@ -52,7 +52,7 @@ final class Corruption {
     return argument == COPY ? "stores a copy" : "finds corruption at " + argument;
   }
 
-  static void apply(int argument, RawNode node, FullLog disk, FullLog view, Bounds bounds) {
+  static void apply(int argument, HostedNode node, FullLog disk, FullLog view, Bounds bounds) {
     EntryId corrupt = argument == COPY ? null : disk.image().entry(argument).id();
     disk.corrupt(corrupt);
     view.corrupt(corrupt);
@@ -75,7 +75,7 @@ final class Corruption {
   }
 
   /** Does what a host does when the log engine's marks have changed. */
-  static void report(RawNode node, FullLog disk, Bounds bounds) {
+  static void report(HostedNode node, FullLog disk, Bounds bounds) {
     EntryId corrupt = disk.corrupt();
     node.setCorruptEntries(corrupt == null ? List.of() : List.of(corrupt), corrupt != null);
     node.setTornEntries(isTorn(disk, bounds) ? List.of(corrupt) : List.of(), bounds.tears());
@@ -86,7 +86,7 @@ final class Corruption {
   }
 
   /** Answers with the entries before a corrupt one, and not at all if that is the first. */
-  static void read(RawNode node, FullLog disk, FetchRequest request) {
+  static void read(HostedNode node, FullLog disk, FetchRequest request) {
     List<Entry> found = disk.image().read(request.range(), request.maxBytes());
     List<Entry> intact = found.stream().takeWhile(at -> !at.id().equals(disk.corrupt())).toList();
     if (found.isEmpty() || !intact.isEmpty()) {

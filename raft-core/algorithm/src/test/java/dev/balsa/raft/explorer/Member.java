@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.explorer;
 
-import dev.balsa.raft.RawNode;
+import dev.balsa.raft.hosted.HostedNode;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
@@ -31,7 +31,7 @@ import java.util.Map;
  * @param facts what the checks look at
  */
 record Member(
-    RawNode node,
+    HostedNode node,
     FullLog disk,
     FullLog view,
     List<Ready> writes,

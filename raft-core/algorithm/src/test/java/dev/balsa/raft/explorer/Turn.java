@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.explorer;
 
-import dev.balsa.raft.RawNode;
+import dev.balsa.raft.hosted.HostedNode;
 import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Propose;
@@ -42,7 +42,7 @@ final class Turn {
   private static final int MAX_READYS = 100;
 
   private final Bounds bounds;
-  private final RawNode node;
+  private final HostedNode node;
   private final FullLog disk;
   private final FullLog view;
   private final ArrayDeque<Ready> writes;
@@ -86,7 +86,7 @@ final class Turn {
             .maxBytesPerAppend(bounds.bytesPerAppend())
             .build();
     LogImage found = disk.image();
-    this.node = new RawNode(config, found.recovered(), found.snapshot().index());
+    this.node = new HostedNode(config, found.recovered(), found.snapshot().index());
     // The check for lost entries would end the story of a broken promise early.
     if (bounds.checksPromises() || bounds.hasSuccessor()) {
       node.enableReplacement();

@@ -3,7 +3,7 @@ package dev.balsa.raft.fuzz;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.RawNode;
+import dev.balsa.raft.hosted.HostedNode;
 import dev.balsa.raft.state.NumberSink;
 import dev.balsa.raft.testkit.TestNode;
 import java.util.ArrayList;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class CopyTest {
   private static final int EVENTS = 400;
 
-  private record Original(RawNode node, long[] encoding) {}
+  private record Original(HostedNode node, long[] encoding) {}
 
   /**
    * Two runs of one seed side by side, one of which goes on with copies of its members every few

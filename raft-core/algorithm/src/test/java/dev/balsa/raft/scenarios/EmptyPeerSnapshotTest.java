@@ -3,6 +3,7 @@ package dev.balsa.raft.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.hosted.HostedNode;
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.InstallSnapshot;
 import dev.balsa.raft.message.Message;
@@ -14,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code RawNode.requireSnapshotForEmptyPeers}. The leader always has its whole log. */
+/** {@code HostedNode.requireSnapshotForEmptyPeers}. The leader always has its whole log. */
 class EmptyPeerSnapshotTest {
   private static final int WHOLE_LOG = 100;
 

@@ -7,7 +7,7 @@ import static dev.balsa.raft.testkit.TestNode.id;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import dev.balsa.raft.RawNode;
+import dev.balsa.raft.hosted.HostedNode;
 import dev.balsa.raft.message.InstallSnapshotResponse;
 import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.model.Entry;
@@ -51,7 +51,7 @@ class RefoundingTest {
 
   @Test
   void theSourceCommitsItsLogOnlyWhenItHasDurablyLeftItsFounding() {
-    RawNode raw = founded().raw();
+    HostedNode raw = founded().raw();
     raw.step(OLD.beats(2, id(1, 1)));
     long earlier = raw.ready().number();
     raw.beginRefounding(ALONE, 9);
@@ -143,7 +143,7 @@ class RefoundingTest {
 
   @Test
   void refusesWhatIsNoRecovery() {
-    RawNode raw = founded().raw();
+    HostedNode raw = founded().raw();
     assertThatIllegalArgumentException().isThrownBy(() -> raw.beginRefounding(ALONE, 1));
     for (Membership wrong :
         List.of(

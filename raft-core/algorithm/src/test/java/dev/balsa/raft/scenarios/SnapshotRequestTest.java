@@ -5,7 +5,7 @@ import static dev.balsa.raft.testkit.TestNode.id;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.RawNode;
+import dev.balsa.raft.hosted.HostedNode;
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.AppendEntriesResponse;
 import dev.balsa.raft.message.HeartbeatResponse;
@@ -68,7 +68,7 @@ class SnapshotRequestTest {
     TestNode node = follower();
     SnapshotMetadata offered = snapshot(node, 8);
     SnapshotMetadata newer = snapshot(node, 12);
-    RawNode raw = node.raw();
+    HostedNode raw = node.raw();
     raw.onSnapshotReceived(offered.id(), newer);
     node.receive(node.peer(2).offers(1, offered));
     raw.onSnapshotReceived(id(1, 7), newer);

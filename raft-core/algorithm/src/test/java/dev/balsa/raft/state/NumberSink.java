@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.state;
 
-import dev.balsa.raft.RawNode;
+import dev.balsa.raft.hosted.HostedNode;
 import dev.balsa.raft.message.Message;
 import java.util.Arrays;
 import java.util.List;
@@ -32,7 +32,7 @@ public final class NumberSink extends StateSink {
   }
 
   /** The node's whole state, time included. */
-  public static long[] encodingOf(RawNode node) {
+  public static long[] encodingOf(HostedNode node) {
     return encodingOf(node, true);
   }
 
@@ -42,7 +42,7 @@ public final class NumberSink extends StateSink {
   }
 
   /** The node's state. */
-  public static long[] encodingOf(RawNode node, boolean timed) {
+  public static long[] encodingOf(HostedNode node, boolean timed) {
     NumberSink sink = new NumberSink(timed);
     node.encodeState(sink);
     return Arrays.copyOf(sink.numbers, sink.count);

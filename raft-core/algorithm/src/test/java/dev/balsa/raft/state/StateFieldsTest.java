@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.RawNode;
 import dev.balsa.raft.fuzz.Histories;
+import dev.balsa.raft.hosted.HostedNode;
 import dev.balsa.raft.model.Persist;
 import dev.balsa.raft.model.SnapshotFetch;
 import dev.balsa.raft.model.SnapshotMetadata;
@@ -25,7 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Every field of the core is either part of {@link RawNode#encodeState} or left out for a reason
+ * Every field of the core is either part of {@link HostedNode#encodeState} or left out for a reason
  * that is given here. A new field belongs into its class's {@code copy} and, if anything a node
  * does depends on it, into its {@code encodeState}; else its name and the reason belong into the
  * list below.
@@ -102,7 +103,7 @@ class StateFieldsTest {
         "Reconfiguration.replicator",
         "IncarnationBinding.raft",
         "IncarnationBinding.replicator",
-        "RawNode.raft");
+        "RawNode.raft", "HostedNode.raft");
     leftOut(
         "a setting, which does not change",
         "Elections.config",
@@ -113,7 +114,7 @@ class StateFieldsTest {
         "a setting that does not change, or one of Settings, which are told",
         "Inflights.maxBytes",
         "Inflights.maxCount");
-    leftOut("hears, and is never asked", "Outbox.trace", "Raft.trace", "RawNode.trace");
+    leftOut("hears, and is never asked", "Outbox.trace", "Raft.trace", "RawNode.trace", "HostedNode.trace");
     leftOut("has no state of its own", "Raft.admission", "Raft.votes", "Admission.votes");
     leftOut("follows from the configuration", "LogChanges.quorum", "IncarnationBinding.settled");
     leftOut("follows from what is told", "Outbox.hasNews", "LocalReads.newest");
@@ -176,14 +177,14 @@ class StateFieldsTest {
 
   @Test
   void aSinkWithoutTimeSeesNoTicks() {
-    RawNode node = TestNode.member(1, 3).start().raw();
-    RawNode later = node.copy();
+    HostedNode node = TestNode.member(1, 3).start().raw();
+    HostedNode later = node.copy();
     later.tick();
     assertThat(NumberSink.encodingOf(later, false)).isEqualTo(NumberSink.encodingOf(node, false));
     assertThat(NumberSink.encodingOf(later, true)).isNotEqualTo(NumberSink.encodingOf(node, true));
   }
 
-  private static boolean changesEncoding(RawNode node, long[] before, Object part, Field field) {
+  private static boolean changesEncoding(HostedNode node, long[] before, Object part, Field field) {
     try {
       Object original = field.get(part);
       Object other = otherThan(original, field.getType());
@@ -226,7 +227,7 @@ class StateFieldsTest {
   }
 
   /** Everything below {@code node} that can change: our own classes, arrays and collections. */
-  private static Collection<Object> partsOf(RawNode node) {
+  private static Collection<Object> partsOf(HostedNode node) {
     IdentityHashMap<Object, Boolean> seen = new IdentityHashMap<>();
     ArrayDeque<Object> open = new ArrayDeque<>(List.of(node));
     while (!open.isEmpty()) {

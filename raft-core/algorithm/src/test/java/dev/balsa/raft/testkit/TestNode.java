@@ -3,7 +3,7 @@ package dev.balsa.raft.testkit;
 
 import static dev.balsa.raft.testkit.SafetyViolation.require;
 
-import dev.balsa.raft.RawNode;
+import dev.balsa.raft.hosted.HostedNode;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
@@ -39,7 +39,7 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /**
- * One real {@link RawNode} with a host made of plain lists: a disk, a state machine that remembers
+ * One real {@link HostedNode} with a host made of plain lists: a disk, a state machine that remembers
  * its commands, and a wire. Every completion can be held back, so that a test decides what happens
  * between a write and its acknowledgement; by default everything completes at once.
  *
@@ -58,7 +58,7 @@ public final class TestNode {
   private long incarnation;
   private LogImage disk;
   private LogImage view;
-  private RawNode raw;
+  private HostedNode raw;
 
   /** Null once a copy, of which it hears nothing, has taken the member's place. */
   private TraceMirror mirror;
@@ -219,7 +219,7 @@ public final class TestNode {
     return new MemberId(id, incarnation);
   }
 
-  public RawNode raw() {
+  public HostedNode raw() {
     return raw;
   }
 
@@ -677,7 +677,7 @@ public final class TestNode {
     RaftConfig.Builder config =
         settings.apply(RaftConfig.builder(memberId()).seed(42).bootEpoch(bootEpoch));
     mirror = new TraceMirror();
-    raw = new RawNode(config.build(), disk.recovered(), disk.snapshot().index(), mirror);
+    raw = new HostedNode(config.build(), disk.recovered(), disk.snapshot().index(), mirror);
     lastReady = 0;
     lastStatus = raw.status();
     return settle();

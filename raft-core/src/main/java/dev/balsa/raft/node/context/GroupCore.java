@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.context;
 
-import dev.balsa.raft.RawNode;
+import dev.balsa.raft.hosted.HostedNode;
 import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.lease.ReadLease;
 import dev.balsa.raft.message.Heartbeat;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The only way into a running group's {@link RawNode}, which documents each method.
+ * The only way into a running group's {@link HostedNode}, which documents each method.
  *
  * <p>An idle group gets no ticks and takes part in no iteration. So before each input this class
  * gives the core the ticks that it has missed, and schedules the iteration that will take the
@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class GroupCore {
-  private final RawNode raw;
+  private final HostedNode raw;
 
   /** Null until the loop has the group, whose first iteration takes what was input before. */
   private @Nullable Runnable touch;
@@ -63,7 +63,7 @@ public final class GroupCore {
   private BooleanSupplier beforeRead = () -> true;
 
   /** The caller must not use {@code raw} afterwards. */
-  public GroupCore(RawNode raw) {
+  public GroupCore(HostedNode raw) {
     this.raw = raw;
   }
 
@@ -122,11 +122,11 @@ public final class GroupCore {
 
   // ---------------------------------------------------------------- inputs
 
-  private RawNode input() {
+  private HostedNode input() {
     return input(touch);
   }
 
-  private RawNode input(@Nullable Runnable schedule) {
+  private HostedNode input(@Nullable Runnable schedule) {
     if (!isCollecting && schedule != null) {
       schedule.run();
     }
@@ -176,7 +176,7 @@ public final class GroupCore {
     return input().readIndex(request);
   }
 
-  /** Sets the source of {@link RawNode#setRecentCommit}, which is read whenever lag is judged. */
+  /** Sets the source of {@link HostedNode#setRecentCommit}, which is read whenever lag is judged. */
   public void judgeLagBy(LongSupplier recentCommit) {
     this.recentCommit = recentCommit;
   }

@@ -3,7 +3,7 @@ package dev.balsa.raft.node.host;
 
 import static dev.balsa.raft.model.GatedFeature.STRICT_MODE_KEEPS_VALUES;
 
-import dev.balsa.raft.RawNode;
+import dev.balsa.raft.hosted.HostedNode;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
@@ -212,7 +212,7 @@ public final class GroupStart {
     requireWorkingMigrations(id, machine.control(), log);
     RaftConfig config =
         HostSettings.coreConfig(context.options, identity.member(), id, identity.bootEpoch());
-    RawNode raw = new RawNode(config, log, applied, traces.apply(id));
+    HostedNode raw = new HostedNode(config, log, applied, traces.apply(id));
     state.maybeRequestState(raw);
     Tombstone tombstone = context.storage.tombstone(id);
     if (tombstone != null) {

@@ -4,7 +4,7 @@ package dev.balsa.raft.node.host;
 import static dev.balsa.raft.model.GatedFeature.CHECKPOINTS;
 import static dev.balsa.raft.model.GatedFeature.GROUP_RECOVERY;
 
-import dev.balsa.raft.RawNode;
+import dev.balsa.raft.hosted.HostedNode;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.IndexRange;
@@ -334,7 +334,7 @@ final class MachineStart<R> {
         RepairStatus.of(health.id(), RepairStatus.Kind.SNAPSHOT, phase, description));
   }
 
-  private void requestSnapshot(RawNode raw, String problem) throws IOException {
+  private void requestSnapshot(HostedNode raw, String problem) throws IOException {
     Status status = raw.status();
     if (context.directory.isSoleVoter(status)) {
       throw new CorruptDataException(
@@ -355,7 +355,7 @@ final class MachineStart<R> {
   }
 
   /** Has the core fetch a checkpoint in place of a database that is lost or too old. */
-  void maybeRequestState(RawNode raw) throws IOException {
+  void maybeRequestState(HostedNode raw) throws IOException {
     if (isAhead) {
       raw.onStateLost();
     }
