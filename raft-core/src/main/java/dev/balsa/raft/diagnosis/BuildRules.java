@@ -2,11 +2,12 @@
 package dev.balsa.raft.diagnosis;
 
 import dev.balsa.raft.diagnosis.Step.Action;
-import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.release.ReleaseId;
-import dev.balsa.raft.spi.MachineControl;
-import dev.balsa.raft.spi.MigrationControl;
+import dev.balsa.raft.service.control.MigrationControl;
+import dev.balsa.raft.service.control.SettingsControl;
+import dev.balsa.raft.service.control.TypedControl;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -36,11 +37,11 @@ final class BuildRules {
 
   static Map<String, String> findingsOf(RaftNode<?> node) {
     Map<String, String> findings = new TreeMap<>();
-    MachineControl control = node.machineControl().orElse(null);
+    TypedControl control = TypedControl.find(node).orElse(null);
     // A replica without state does not know the group's version, and a new group raises itself.
     if (control == null
-        || control.settingsControl().filter(MachineControl.Settings::isNewGroup).isPresent()
-        || control.migrationControl().filter(MigrationControl::awaitsFirstRaise).isPresent()) {
+        || control.settingsControl().isNewGroup()
+        || control.migrationControl().awaitsFirstRaise()) {
       return findings;
     }
     int version = control.version();
@@ -60,7 +61,7 @@ final class BuildRules {
 
   /** For a replica that does not run on the host of this node; empty if its build is not why. */
   static Map<String, String> findingsOfFailure(RaftNode<?> node, long group) {
-    String finding = HealthAccess.wrongBuildsOf(node).get(group);
+    String finding = RunningNode.of(node).context().state.wrongBuilds.get(group);
     return finding == null
         ? Map.of()
         : Map.of(

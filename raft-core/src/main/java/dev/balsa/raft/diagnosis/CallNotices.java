@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.diagnosis;
 
-import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningNode;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -19,7 +19,7 @@ final class CallNotices {
   private CallNotices() {}
 
   static Map<String, String> findingsOf(RaftNode<?> node) {
-    List<String> lines = HealthAccess.callsOf(node).notices();
+    List<String> lines = RunningNode.of(node).calls().notices();
     return lines.isEmpty() ? Map.of() : Map.of(KEY, String.join("\n", lines));
   }
 

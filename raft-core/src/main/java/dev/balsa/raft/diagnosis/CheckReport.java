@@ -2,9 +2,9 @@
 package dev.balsa.raft.diagnosis;
 
 import dev.balsa.raft.node.RaftNode;
-import dev.balsa.raft.spi.CheckControl;
-import dev.balsa.raft.spi.CheckControl.Summary;
-import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.service.control.CheckControl;
+import dev.balsa.raft.service.control.CheckControl.Summary;
+import dev.balsa.raft.service.control.TypedControl;
 import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
@@ -19,7 +19,7 @@ record CheckReport(
     long group, long lastEqualIndex, List<Long> stateDiffers, List<Long> sessionsDiffer) {
   /** Empty if this member has run no check. */
   static Stream<CheckReport> of(RaftNode<?> node) {
-    return node.machineControl().flatMap(MachineControl::checks).stream()
+    return TypedControl.find(node).map(TypedControl::checks).stream()
         .filter(checks -> checks.summary().index() > 0)
         .map(checks -> of(node.group(), checks));
   }

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.diagnosis;
 
-import dev.balsa.raft.health.HealthAccess;
+import dev.balsa.raft.node.impl.RunningHost;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.shard.Shards;
 import java.io.ByteArrayInputStream;
@@ -106,7 +107,7 @@ public final class HostReport {
       List<CopyReport> unfinished,
       List<ReleaseReport> releases,
       List<RaftNode<?>> nodes) {
-    nodes.forEach(node -> engines.add(HealthAccess.notesOf(node).engine()));
+    nodes.forEach(node -> engines.add(RunningNode.of(node).notes().engine()));
     engines.remove("");
     this.releases = releases;
     unfinished.forEach(each -> this.unfinished.put(each.group(), each));
@@ -137,7 +138,7 @@ public final class HostReport {
         node.self().id(),
         one,
         List.of(),
-        connected(one, node::isReachable),
+        connected(one, RunningNode.of(node).host()::isReachable),
         CatalogReport.NONE,
         List.of(ReplicaDetails.of(node)),
         List.of(),
@@ -161,7 +162,7 @@ public final class HostReport {
     } catch (UnsupportedOperationException e) {
       // Listing groups is optional for a log engine.
     }
-    List<Long> peers = connected(replicas.values(), host::isReachable);
+    List<Long> peers = connected(replicas.values(), RunningHost.of(host)::isReachable);
     return new HostReport(
         self,
         replicas.values(),
@@ -205,7 +206,7 @@ public final class HostReport {
           }
         });
     List<ShardReport> rows = view.rows().stream().map(ShardReport::of).toList();
-    List<Long> peers = connected(replicas.values(), view.host()::isReachable);
+    List<Long> peers = connected(replicas.values(), RunningHost.of(view.host())::isReachable);
     CatalogReport catalog = new CatalogReport(view.draining(), view.chosenSizes());
     List<OldCopy> copies =
         view.rows().stream().flatMap(row -> row.kept().stream()).map(OldCopy::of).toList();

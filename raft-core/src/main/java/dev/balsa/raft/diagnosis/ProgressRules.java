@@ -9,8 +9,8 @@ import static dev.balsa.raft.diagnosis.ProblemKind.REPLICA_FAILED;
 
 import dev.balsa.raft.diagnosis.Step.Action;
 import dev.balsa.raft.health.ApplyProgress;
-import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningNode;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -24,8 +24,8 @@ record ProgressRules(ServiceRules service, GroupView group) {
   private static final String PROGRESS = "apply-progress";
 
   static Map<String, String> findingsOf(RaftNode<?> node) {
-    ApplyProgress progress = HealthAccess.progressOf(node);
-    return node.isApplyStalled() || progress == ApplyProgress.BLOCKED
+    ApplyProgress progress = RunningNode.of(node).applyProgress();
+    return RunningNode.of(node).isApplyStalled() || progress == ApplyProgress.BLOCKED
         ? Map.of(APPLY_STALLED.toString(), "", PROGRESS, progress.name())
         : Map.of();
   }

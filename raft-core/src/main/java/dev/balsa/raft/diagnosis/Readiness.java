@@ -12,6 +12,8 @@ import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.raft.node.ReplicaCondition.Use;
+import dev.balsa.raft.node.impl.RunningHost;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.shard.ShardInfo;
 import dev.balsa.raft.shard.Shards;
 import java.time.Duration;
@@ -135,7 +137,7 @@ public final class Readiness {
         step.whenComplete(
             (done, failure) -> {
               if (!isCaughtUp) {
-                var unusedNext = main.afterInternal(INTERVAL).thenRun(this::catchUp);
+                var unusedNext = RunningNode.of(main).afterInternal(INTERVAL).thenRun(this::catchUp);
               }
             });
   }
@@ -144,7 +146,7 @@ public final class Readiness {
     return node.read(
         Calls.uncounted(
             () -> {
-              progressNanos = main.clock().nanoTime();
+              progressNanos = RunningNode.of(main).clock().nanoTime();
               return hasItsVote(node) && current.add(node.group());
             }));
   }
@@ -163,12 +165,12 @@ public final class Readiness {
     if (shards == null) {
       return CompletableFuture.completedFuture(true);
     } else if (shards.isConverting()) {
-      progressNanos = main.clock().nanoTime();
+      progressNanos = RunningNode.of(main).clock().nanoTime();
       return CompletableFuture.completedFuture(false);
     }
     // Bounded, or one shard without a quorum would keep the host out of service. The wait for a
     // replica to start is not: the cause is on this host, and a rolling deploy has to stop here.
-    if (main.clock().nanoTime() - progressNanos >= patience.toNanos()) {
+    if (RunningNode.of(main).clock().nanoTime() - progressNanos >= patience.toNanos()) {
       return CompletableFuture.completedFuture(shards.pendingReplicas().isEmpty());
     }
     return shards.list().thenApply(all -> all.stream().noneMatch(this::isAwaited));
@@ -185,7 +187,7 @@ public final class Readiness {
     return host.storedGroups().stream()
         .filter(id -> id > 0 && id < Shards.CATALOG_GROUP && host.find(id).isEmpty())
         .findAny()
-        .map(id -> host.inspect(id, Long.MAX_VALUE))
+        .map(id -> RunningHost.of(host).inspect(id, Long.MAX_VALUE))
         .orElse(CompletableFuture.completedFuture(Optional.empty()))
         .thenApply(
             stored ->

@@ -5,8 +5,8 @@ import static java.util.Comparator.comparingLong;
 
 import dev.balsa.raft.node.BalsaRelease;
 import dev.balsa.raft.node.RaftNode;
-import dev.balsa.raft.spi.CheckControl.RowComparison;
-import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.service.control.CheckControl.RowComparison;
+import dev.balsa.raft.service.control.TypedControl;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -32,15 +32,15 @@ record ReleaseReport(String balsa, int supportedVersion, List<Rows> rows) {
   static ReleaseReport of(List<RaftNode<?>> nodes) {
     List<Rows> rows = new ArrayList<>();
     for (RaftNode<?> node : nodes) {
-      node.machineControl()
-          .flatMap(MachineControl::checks)
+      TypedControl.find(node)
+          .map(TypedControl::checks)
           .map(checks -> checks.rowComparison())
           .filter(last -> last.index() > 0)
           .ifPresent(last -> rows.add(new Rows(node.group(), last.index(), last.versions())));
     }
     int supported =
         nodes.stream()
-            .mapToInt(node -> node.machineControl().map(MachineControl::supportedVersion).orElse(1))
+            .mapToInt(node -> TypedControl.find(node).map(TypedControl::supportedVersion).orElse(1))
             .min()
             .orElse(0);
     return new ReleaseReport(BalsaRelease.CURRENT.toString(), supported, rows);

@@ -9,7 +9,8 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.HaltedEntry;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.ReplicaCondition.Limit;
-import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.node.impl.RunningNode;
+import dev.balsa.raft.service.control.TypedControl;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
@@ -46,18 +47,18 @@ record ReplicaDetails(
     long haltedAt = node.haltedEntry().map(HaltedEntry::index).orElse(0L);
     return new ReplicaDetails(
         node.group(),
-        node.isElectionOverdue(),
+        RunningNode.of(node).isElectionOverdue(),
         status.diskStalled(),
         node.condition().has(Limit.SUPERSEDED),
         haltedAt != 0
-            && node.machineControl()
-                .flatMap(MachineControl::migrationControl)
+            && TypedControl.find(node)
+                .map(TypedControl::migrationControl)
                 .filter(migrations -> migrations.hasSqlFailedAt(haltedAt))
                 .isPresent(),
         members.members().stream().filter(Member::autoPromote).map(Member::id).toList(),
         members.branch().last(),
         listOf(members.branch().absentVoters()),
-        node.hasMetSuccessor());
+        RunningNode.of(node).hasMetSuccessor());
   }
 
   private static List<Long> listOf(IdSet ids) {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.diagnosis;
 
-import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.health.ReplicaNotes;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.ReplicaCondition.Limit;
+import dev.balsa.raft.node.impl.RunningNode;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -24,13 +24,13 @@ final class ReplicaNotices {
   private ReplicaNotices() {}
 
   static Map<String, String> findingsOf(RaftNode<?> node) {
-    ReplicaNotes notes = HealthAccess.notesOf(node);
+    ReplicaNotes notes = RunningNode.of(node).notes();
     Map<String, String> findings = new TreeMap<>();
     if (notes.hasGivenUpRestore()) {
       findings.put(GAVE_UP, "");
     }
     // Every start is unconfirmed for a moment, and counts as leaderless only once that lasts.
-    if (node.condition().has(Limit.UNCONFIRMED) && node.isLeaderless()) {
+    if (node.condition().has(Limit.UNCONFIRMED) && RunningNode.of(node).isLeaderless()) {
       findings.put(UNCONFIRMED, "");
     }
     if (!notes.replacement().isEmpty()) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.diagnosis;
 
-import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.health.UnencodableState;
 import dev.balsa.raft.health.UnencodableState.Remedy;
 import dev.balsa.raft.model.EntryId;
@@ -14,7 +13,9 @@ import dev.balsa.raft.node.HaltedEntry;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RepairStatus;
+import dev.balsa.raft.node.ReplicaCondition;
 import dev.balsa.raft.node.ReplicaCondition.Limit;
+import dev.balsa.raft.node.impl.RunningNode;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -96,8 +97,8 @@ record ReplicaReport(
         status.last(),
         status.appliedIndex(),
         status.role() == RoleType.LEADER,
-        !node.isWithdrawn() && !isReplaced,
-        status.last().index() > 0 && (node.isWithdrawn() || !node.isRestoring()),
+        !node.condition().has(ReplicaCondition.Limit.WITHDRAWN) && !isReplaced,
+        status.last().index() > 0 && (node.condition().has(ReplicaCondition.Limit.WITHDRAWN) || !node.condition().isRestoring()),
         node.haltedEntry().map(HaltedEntry::index).orElse(0L),
         node.oddMembers(),
         status.progress().stream()
@@ -144,18 +145,18 @@ record ReplicaReport(
     NodeState state = node.state();
     HaltedEntry halt = node.haltedEntry().orElse(null);
     String conflict = status.foundingConflict();
-    List<String> problems = node.problems();
+    List<String> problems = RunningNode.of(node).problems();
     found.addIfIn(problems, ProblemKind.SUPERSEDED_REPLICA, withoutAdvice(conflict));
     found.addIfIn(problems, ProblemKind.TWO_FOUNDINGS, "");
     found.addIfIn(problems, ProblemKind.TWO_HISTORIES, "");
     found.add(ProblemKind.DISK_FULL, status.storageFull(), "");
     if (state == NodeState.FAILED && halt != null) {
       // The command and the exception may show clients' data, so they are left out.
-      boolean isGroup = node.haltScope().orElse(null) == HaltedEntry.Scope.GROUP;
+      boolean isGroup = RunningNode.of(node).haltScope().orElse(null) == HaltedEntry.Scope.GROUP;
       ProblemKind kind = isGroup ? ProblemKind.GROUP_HALTED : ProblemKind.REPLICA_HALTED;
       found.add(kind, true, "at index " + halt.index());
     } else if (state == NodeState.RUNNING) {
-      UnencodableState unencodable = HealthAccess.notesOf(node).unencodable();
+      UnencodableState unencodable = RunningNode.of(node).notes().unencodable();
       if (unencodable == null) {
         found.add(ProblemKind.DISK_FAILING, status.snapshotFailures() > 0, "snapshots fail");
       } else {
@@ -166,17 +167,17 @@ record ReplicaReport(
           found.byName.put(NEEDS_VERSION, "");
         }
       }
-      found.add(ProblemKind.DISK_FAILING, node.isReopening(), "the database is reopening");
+      found.add(ProblemKind.DISK_FAILING, node.condition().isReopening(), "the database is reopening");
       found.add(ProblemKind.DISK_FAILING, status.diskStalled(), "log writes do not complete");
-      found.byName.putAll(StorageRules.findingsOf(HealthAccess.notesOf(node)));
-      found.byName.putAll(FollowerRules.findingsOf(HealthAccess.notesOf(node)));
+      found.byName.putAll(StorageRules.findingsOf(RunningNode.of(node).notes()));
+      found.byName.putAll(FollowerRules.findingsOf(RunningNode.of(node).notes()));
       found.byName.putAll(ProgressRules.findingsOf(node));
       found.byName.putAll(ReplicaNotices.findingsOf(node));
       found.byName.putAll(BuildRules.findingsOf(node));
       found.byName.putAll(isShard ? Map.of() : CallNotices.findingsOf(node));
       found.add(
           ProblemKind.REPLICAS_DIFFER,
-          node.oddMembers().contains(self) || node.undecidedMembers().contains(self),
+          node.oddMembers().contains(self) || RunningNode.of(node).undecidedMembers().contains(self),
           "");
       found.byName.putAll(SessionTableRules.findingsOf(node));
       found.add(ProblemKind.NOT_ADMITTED, !isShard && !status.membership().contains(self), "");
@@ -202,7 +203,7 @@ record ReplicaReport(
         found.byName.put(TORN, "");
       }
     }
-    if (node.isWithdrawn() && node.repairs().stream().noneMatch(ReplicaReport::concernsDirectory)) {
+    if (node.condition().has(ReplicaCondition.Limit.WITHDRAWN) && node.repairs().stream().noneMatch(ReplicaReport::concernsDirectory)) {
       found.byName.put(WITHDRAWN, "");
     }
     if (found.byName.containsKey(ProblemKind.REPAIR_BLOCKED.toString())) {

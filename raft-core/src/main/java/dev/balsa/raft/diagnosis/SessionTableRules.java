@@ -6,8 +6,8 @@ import static dev.balsa.raft.diagnosis.ProblemKind.SESSION_TABLE_FULL;
 import dev.balsa.raft.diagnosis.Step.Action;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.SessionLimits;
-import dev.balsa.raft.spi.MachineControl;
-import dev.balsa.raft.spi.MachineControl.Share;
+import dev.balsa.raft.service.control.TypedControl;
+import dev.balsa.raft.service.control.TypedControl.Share;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.NullMarked;
@@ -23,7 +23,7 @@ final class SessionTableRules {
 
   /** A replica's findings; empty unless its table or a share of it is full. */
   static Map<String, String> findingsOf(RaftNode<?> node) {
-    MachineControl table = node.machineControl().orElse(null);
+    TypedControl table = TypedControl.find(node).orElse(null);
     if (table == null || !table.isSessionTableFull()) {
       return Map.of();
     }

@@ -2,9 +2,7 @@
 package dev.balsa.raft.load;
 
 import dev.balsa.raft.health.CallTrace;
-import dev.balsa.raft.spi.MachineControl.CheckedEntry;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -22,19 +20,7 @@ public record Origin(
   /** A command that the member's own program proposes as bytes. */
   public static final Origin BYTES = new Origin(Source.Program.ORDINARY, byte[].class, false, null);
 
-  private static volatile @Nullable Entrance entrance;
-
   private static volatile @Nullable BiFunction<Object, Source, Object> clients;
-
-  /** The method of {@code RaftNode} that takes an origin, which is no part of its API. */
-  public interface Entrance {
-    CompletableFuture<?> propose(Object node, CheckedEntry entry, Origin origin);
-  }
-
-  /** Called when {@code RaftNode} is initialized, and so before it has an instance. */
-  public static void register(Entrance ofNodes) {
-    entrance = ofNodes;
-  }
 
   /** Called when {@code TypedClient} is initialized. */
   public static void registerClients(BiFunction<Object, Source, Object> viewFor) {
@@ -54,11 +40,5 @@ public record Origin(
 
   public boolean isCommand() {
     return type != Void.class;
-  }
-
-  /** As {@code proposeChecked} of this {@code RaftNode<R>}. */
-  @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // the node has that type
-  public <R> CompletableFuture<R> propose(Object node, CheckedEntry entry) {
-    return (CompletableFuture<R>) Objects.requireNonNull(entrance).propose(node, entry, this);
   }
 }

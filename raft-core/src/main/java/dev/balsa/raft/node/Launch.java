@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
+import dev.balsa.raft.node.impl.RunningHost;
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.RestoreOptions;
 import dev.balsa.raft.backup.RestoreResult;
@@ -143,7 +144,7 @@ final class Launch {
 
   HostThreads run(RaftHost host) throws IOException {
     if (asked != null) {
-      asked.cancelWhen(host::isClosing);
+      asked.cancelWhen(RunningHost.of(host)::isClosing);
     }
     String name = "balsa-" + MemberId.text(self);
     HostThreads threads =

@@ -1,20 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
-import dev.balsa.raft.backup.Backup;
-import dev.balsa.raft.backup.BackupException;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
-import dev.balsa.raft.node.host.GroupStart;
-import dev.balsa.raft.node.host.Host;
-import dev.balsa.raft.node.loop.GroupLoop;
-import dev.balsa.raft.node.sched.HostFuture;
-import dev.balsa.raft.node.sched.LoopStalls;
-import dev.balsa.raft.node.sched.ReportThreads;
-import dev.balsa.raft.node.threads.HostThreads;
+import dev.balsa.raft.node.impl.RunningHost;
 import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.StateMachine;
@@ -24,20 +16,17 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
-import javax.net.ssl.X509TrustManager;
 
 /**
  * Runs any number of Raft groups over one log engine and one transport.
  *
  * <p>It is made of {@linkplain #agents() agents} that somebody has to turn: threads of their own
- * ({@link dev.balsa.raft.node.threads.HostThreads}), or a test or simulator by hand with a clock of
+ * ({@link #builder}), or a test or simulator by hand with a clock of
  * its own. It makes no thread, reads no clock but the one handed in, and draws nothing at random,
  * so that the same inputs in the same order have the same effects.
  *
@@ -57,40 +46,13 @@ import javax.net.ssl.X509TrustManager;
  *
  * <p><b>Threads.</b> Safe for use by any thread; the agents' own rule is told at {@link Agent}.
  */
-public final class RaftHost implements AutoCloseable {
-  static {
-    ReportThreads.register((host, threads) -> ((RaftHost) host).context.reports.use(threads));
-    LoopStalls.register(host -> ((RaftHost) host).stalls);
-  }
-
-  private final HostContext context;
-  private final Host host;
-  private final HostMetrics metrics;
-  private final LoopStalls stalls;
-
-  /** Null unless a {@link RaftHostBuilder} has started this host. */
-  private volatile HostThreads threads;
-
-  /** For groups that are started without members. */
-  private volatile GroupStart.Origin defaultOrigin;
-
-  private RaftHost(HostContext context, LongFunction<TraceSink> traces) {
-    this.context = context;
-    this.host = new Host(context, traces);
-    this.metrics = new HostMetrics(context.metrics);
-    this.stalls = new LoopStalls(context.storage.getClass());
-    this.defaultOrigin = GroupStart.bootstrap(null, context.transport);
-  }
+public abstract class RaftHost implements AutoCloseable {
+  /** Only Balsa implements this class. */
+  protected RaftHost() {}
 
   /** A builder of a host with threads of its own. */
   public static RaftHostBuilder builder() {
     return new RaftHostBuilder();
-  }
-
-  RaftHost on(HostThreads ownThreads, GroupStart.Origin origin) {
-    threads = ownThreads;
-    defaultOrigin = origin;
-    return this;
   }
 
   /**
@@ -110,19 +72,7 @@ public final class RaftHost implements AutoCloseable {
   }
 
   /** Who this member is. */
-  public MemberId self() {
-    return context.identity.member();
-  }
-
-  /** Where the databases of durable state machines are; empty if the builder was given none. */
-  public Optional<Path> machineDirectory() {
-    return Optional.ofNullable(context.machineRoot);
-  }
-
-  /** The id of the cluster that the data directory belongs to. */
-  public long clusterId() {
-    return context.identity.clusterId();
-  }
+  public abstract MemberId self();
 
   /**
    * Adds a group: recovers it from the log engine, or begins it if the engine knows nothing of it.
@@ -137,10 +87,8 @@ public final class RaftHost implements AutoCloseable {
    * @throws GroupDeletedException if the group was deleted on this host
    * @throws IllegalStateException naming the remedy if this directory cannot serve the group
    */
-  public <R> RaftNode<R> group(long id, StateMachine<R> machine, Members bootstrap)
-      throws IOException {
-    return add(id, machine, GroupStart.bootstrap(bootstrap, context.transport));
-  }
+  public abstract <R> RaftNode<R> group(long id, StateMachine<R> machine, Members bootstrap)
+      throws IOException;
 
   /**
    * Like {@link #group(long, StateMachine, Members)}, but a new group begins with the data that
@@ -148,21 +96,15 @@ public final class RaftHost implements AutoCloseable {
    *
    * @param founder this member alone
    */
-  public <R> RaftNode<R> groupFromState(long id, StateMachine<R> machine, Members founder)
-      throws IOException {
-    GroupStart.Origin origin = GroupStart.bootstrap(founder, context.transport);
-    return add(id, machine, GroupStart.fromState(origin, Optional.empty()));
-  }
+  public abstract <R> RaftNode<R> groupFromState(long id, StateMachine<R> machine, Members founder)
+      throws IOException;
 
   /**
    * Like {@link #groupFromState(long, StateMachine, Members)}, with a copy of a database file. See
    * {@link RaftNodeBuilder#bootstrapFromState(Members, Path)}.
    */
-  public <R> RaftNode<R> groupFromState(
-      long id, StateMachine<R> machine, Members founder, Path source) throws IOException {
-    GroupStart.Origin origin = GroupStart.bootstrap(founder, context.transport);
-    return add(id, machine, GroupStart.fromState(origin, Optional.of(source)));
-  }
+  public abstract <R> RaftNode<R> groupFromState(
+      long id, StateMachine<R> machine, Members founder, Path source) throws IOException;
 
   /**
    * Adds a group that exists elsewhere, blocking as {@link #group} does: recovers it from the log
@@ -177,23 +119,17 @@ public final class RaftHost implements AutoCloseable {
    * @throws GroupDeletedException if the group was deleted on this host
    * @throws IllegalStateException naming the remedy if this directory cannot serve the group
    */
-  public <R> RaftNode<R> join(long id, StateMachine<R> machine, Members contacts)
-      throws IOException {
-    return add(id, machine, GroupStart.join(() -> contacts));
-  }
+  public abstract <R> RaftNode<R> join(long id, StateMachine<R> machine, Members contacts)
+      throws IOException;
 
   /**
    * As {@link #group(long, StateMachine, Members)}, with the members or the seeds that the {@link
    * RaftHostBuilder} was given. On any other host the group must be stored already.
    */
-  public <R> RaftNode<R> group(long id, StateMachine<R> machine) throws IOException {
-    return add(id, machine, defaultOrigin);
-  }
+  public abstract <R> RaftNode<R> group(long id, StateMachine<R> machine) throws IOException;
 
   /** As {@link #group(long, StateMachine)}, without blocking. */
-  public <R> CompletableFuture<RaftNode<R>> groupAsync(long id, StateMachine<R> machine) {
-    return addAsync(id, machine, defaultOrigin, false);
-  }
+  public abstract <R> CompletableFuture<RaftNode<R>> groupAsync(long id, StateMachine<R> machine);
 
   /**
    * As {@link #group(long, StateMachine, Members)}, without blocking. The future fails with what
@@ -202,30 +138,12 @@ public final class RaftHost implements AutoCloseable {
    * sync. The group runs before the future completes, so {@link NodeListener#onLeaderReady} can
    * come first.
    */
-  public <R> CompletableFuture<RaftNode<R>> groupAsync(
-      long id, StateMachine<R> machine, Members bootstrap) {
-    return addAsync(id, machine, GroupStart.bootstrap(bootstrap, context.transport), false);
-  }
-
-  /**
-   * As {@link #groupAsync(long, StateMachine, Members)}, for an id that was first assigned after
-   * this host started, as a replicated catalog can show. No earlier disk of this host can then have
-   * held the group. So a majority founds it, also with {@code requireAllFounders} and after a
-   * repair. <b>With an older id, this can found a group twice.</b>
-   */
-  public <R> CompletableFuture<RaftNode<R>> createGroupAsync(
-      long id, StateMachine<R> machine, Members bootstrap) {
-    context.state.newGroups.add(id);
-    CompletableFuture<RaftNode<R>> started = groupAsync(id, machine, bootstrap);
-    var unused = started.whenComplete((node, failure) -> context.state.newGroups.remove(id));
-    return started;
-  }
+  public abstract <R> CompletableFuture<RaftNode<R>> groupAsync(
+      long id, StateMachine<R> machine, Members bootstrap);
 
   /** As {@link #join}, without blocking; see {@link #groupAsync(long, StateMachine, Members)}. */
-  public <R> CompletableFuture<RaftNode<R>> joinAsync(
-      long id, StateMachine<R> machine, Members contacts) {
-    return addAsync(id, machine, GroupStart.join(() -> contacts), false);
-  }
+  public abstract <R> CompletableFuture<RaftNode<R>> joinAsync(
+      long id, StateMachine<R> machine, Members contacts);
 
   /**
    * As {@link #joinAsync}, but also for a group that was deleted on this host. The replica starts
@@ -233,25 +151,8 @@ public final class RaftHost implements AutoCloseable {
    * Add it as a learner, {@linkplain dev.balsa.raft.model.Member#bound bound} to the incarnation in
    * {@link #self}. The later term can cause one election. At later starts use {@link #join}.
    */
-  public <R> CompletableFuture<RaftNode<R>> rejoinAsync(
-      long id, StateMachine<R> machine, Members contacts) {
-    return addAsync(id, machine, GroupStart.join(() -> contacts), true);
-  }
-
-  private <R> CompletableFuture<RaftNode<R>> addAsync(
-      long id, StateMachine<R> machine, GroupStart.Origin origin, boolean mayReadmit) {
-    CompletableFuture<RaftNode<R>> node = new HostFuture<>(context.threads::isNeededToStop);
-    host.addAsync(id, machine, origin, mayReadmit)
-        .whenComplete(
-            (loop, cause) -> {
-              if (cause == null) {
-                node.complete(new RaftNode<>(context, this, loop));
-              } else {
-                node.completeExceptionally(cause);
-              }
-            });
-    return node;
-  }
+  public abstract <R> CompletableFuture<RaftNode<R>> rejoinAsync(
+      long id, StateMachine<R> machine, Members contacts);
 
   /**
    * Stops one group and keeps its data. New requests are refused with {@code STOPPED}; open ones
@@ -259,21 +160,7 @@ public final class RaftHost implements AutoCloseable {
    * longer used, also if the group was not running. It can then be added again, with a new state
    * machine; that is also how a failed group is restarted.
    */
-  public CompletableFuture<Void> stopGroup(long id) {
-    return host.stop(id);
-  }
-
-  boolean isClosing() {
-    return context.state.closing;
-  }
-
-  CompletableFuture<Void> discardState(GroupLoop<?> failed) {
-    return host.discardState(failed);
-  }
-
-  CompletableFuture<Void> stop(GroupLoop<?> instance) {
-    return host.stop(instance);
-  }
+  public abstract CompletableFuture<Void> stopGroup(long id);
 
   /**
    * Deletes this host's replica of a group from which it has been removed. Stops it, writes a
@@ -285,17 +172,13 @@ public final class RaftHost implements AutoCloseable {
    * as far as it knows, or while its groups are at feature level 0. Fails with {@link
    * UnsupportedOperationException} if the log engine cannot delete.
    */
-  public CompletableFuture<Void> deleteGroup(long id) {
-    return host.delete(id, false);
-  }
+  public abstract CompletableFuture<Void> deleteGroup(long id);
 
   /**
    * As {@link #deleteGroup}, but also while this host is a member. Call it on every host to delete
    * a whole group. <b>A group that goes on has lost this copy, and may lose its quorum.</b>
    */
-  public CompletableFuture<Void> forceDeleteGroup(long id) {
-    return host.delete(id, true);
-  }
+  public abstract CompletableFuture<Void> forceDeleteGroup(long id);
 
   /**
    * Asks all known hosts for their replicas of a group that has lost its quorum, and plans its
@@ -307,9 +190,7 @@ public final class RaftHost implements AutoCloseable {
    *
    * @param source the host whose replica to continue from; 0 for the furthest
    */
-  public CompletableFuture<RecoveryPlan> planRecovery(long group, long source) {
-    return host.recovery().plan(group, source);
-  }
+  public abstract CompletableFuture<RecoveryPlan> planRecovery(long group, long source);
 
   /**
    * Carries out a plan while the other groups serve. <b>Acknowledged writes that the source lacks
@@ -324,138 +205,34 @@ public final class RaftHost implements AutoCloseable {
    * if it has gone on to accept writes since the recovery, until you call {@link
    * RaftNode#replaceState} on it.
    */
-  public CompletableFuture<Founding> recover(RecoveryPlan plan) {
-    return host.recovery().recover(plan);
-  }
-
-  /**
-   * The step of {@code Shards.restore} that replaces this host's stopped replica by a backup's
-   * state; use that method. <b>The replica's log is dropped;</b> its database or snapshot is set
-   * aside. When the group is added again, this host is its only member, at its {@linkplain
-   * Members#sharedAddress shared address}.
-   *
-   * @param founding a {@linkplain Founding#successor successor} of the group's, above the backup's
-   *     index. A stored log that it does not supersede is refused with {@link BackupException}
-   */
-  public CompletableFuture<Void> restoreGroup(long id, Backup backup, Founding founding) {
-    return restoreGroup(id, backup, id, founding);
-  }
-
-  /**
-   * As {@link #restoreGroup(long, Backup, Founding)}, from the backup's part of the group {@code
-   * source}. A step of {@code Shards.createFrom}; use that method.
-   */
-  public CompletableFuture<Void> restoreGroup(
-      long id, Backup backup, long source, Founding founding) {
-    return host.restore(id, backup, source, founding);
-  }
-
-  /**
-   * The call by which {@code Shards} passes on what its catalog records of a shard; programs do not
-   * need it. The host shows that to peers that cannot follow the catalog, which then stop their
-   * superseded replicas. Does not block; for any thread.
-   *
-   * @param founding {@link Founding#NONE} if the catalog records none
-   */
-  public void recordFounding(long shard, Founding founding, boolean isDeleted) {
-    host.peers().successors().record(shard, founding, isDeleted);
-  }
-
-  /**
-   * The call by which {@code Shards} keeps an old replica from serving; programs do not need it.
-   * Does not block; for any thread.
-   *
-   * @param isConfirmed false before the shard is started, which makes that replica {@linkplain
-   *     ReplicaCondition.Limit#UNCONFIRMED unconfirmed}; true once the catalog has confirmed it
-   */
-  public void recordPlacement(long shard, boolean isConfirmed) {
-    if (!isConfirmed) {
-      context.state.unconfirmedShards.add(shard);
-      return;
-    }
-    context.state.unconfirmedShards.remove(shard);
-    GroupLoop<?> loop = host.groups().find(shard);
-    if (loop != null) {
-      loop.post(loop.features().confirmation::confirm);
-    }
-  }
-
-  /**
-   * Asks these hosts about their replicas of a group, which need not run here. Returns one line for
-   * each host whose replica is missing, halted, failed, odd, under repair, out of disk space or far
-   * behind in applying, or that does not answer within a request timeout. Hosts that are not
-   * {@linkplain #isReachable reachable} are left out. For any thread.
-   */
-  public CompletableFuture<Map<Long, String>> unhealthyReplicas(long group, Set<Long> hosts) {
-    return host.recovery().unhealthy(group, hosts);
-  }
-
-  /**
-   * What validates the members' certificates; empty without TLS. A port for clients must trust none
-   * of its certificate authorities, or a client could act as a member. For any thread.
-   */
-  public Optional<X509TrustManager> peerTrust() {
-    return context.transport.peerTrust();
-  }
-
-  /** Whether this is the host itself, or a peer to which its transport could send a message now. */
-  public boolean isReachable(long member) {
-    return member == self().id() || context.transport.isReachable(member);
-  }
+  public abstract CompletableFuture<Founding> recover(RecoveryPlan plan);
 
   /** The node of one of the {@linkplain #runningGroups running groups}. */
-  public Optional<RaftNode<?>> find(long id) {
-    return Optional.ofNullable(host.groups().find(id))
-        .map(loop -> new RaftNode<>(context, this, loop));
-  }
+  public abstract Optional<RaftNode<?>> find(long id);
 
   /**
    * A copy of the ids of the groups that were added and not stopped, failed ones too; ascending.
    */
-  public Set<Long> runningGroups() {
-    return host.groups().ids();
-  }
+  public abstract Set<Long> runningGroups();
 
   /**
    * A copy of the ids of the groups that have a log here, running or not; ascending.
    *
    * @throws UnsupportedOperationException if the log engine cannot list them
    */
-  public Set<Long> storedGroups() {
-    return context.storage.storedGroups();
-  }
-
-  /**
-   * Summarizes the log of a group, running or not; empty if none is stored here. Does not block.
-   *
-   * @param index the entry at which the checksums begin; the last one if the log is shorter
-   */
-  public CompletableFuture<Optional<StoredLog>> inspect(long id, long index) {
-    return host.inspect(id, index);
-  }
+  public abstract Set<Long> storedGroups();
 
   /** A copy of the ids of the groups that were deleted here; ascending. */
-  public Set<Long> deletedGroups() {
-    return context.storage.deletedGroups();
-  }
+  public abstract Set<Long> deletedGroups();
 
   /** Whether this is one of the {@linkplain #deletedGroups deleted groups}. */
-  public boolean isDeleted(long id) {
-    return context.storage.isDeleted(id);
-  }
-
-  <R> RaftNode<R> add(long id, StateMachine<R> machine, GroupStart.Origin origin)
-      throws IOException {
-    return new RaftNode<>(context, this, host.add(id, machine, origin));
-  }
+  public abstract boolean isDeleted(long id);
 
   /**
    * What is to be turned, in an order that suits a single thread. Which there are depends on the
    * options; each takes part until {@link #terminated} is done.
    */
-  public List<Agent> agents() {
-    return host.agents();
-  }
+  public abstract List<Agent> agents();
 
   /**
    * Starts the transport. Time counts from here on. If it fails, the host {@linkplain #shutdown
@@ -463,67 +240,37 @@ public final class RaftHost implements AutoCloseable {
    *
    * @throws IOException naming the address if it cannot be bound
    */
-  public synchronized void start() throws IOException {
-    host.start();
-  }
+  public abstract void start() throws IOException;
 
   /**
    * Begins to stop, and returns at once: hands leadership over, refuses further requests, ends all
    * futures, then closes transport and log engine. The agents must be turned until {@link
    * #terminated} is done.
    */
-  public void shutdown() {
-    host.shutdown().request();
-  }
+  public abstract void shutdown();
 
   /**
    * Stops the host. One that a {@link RaftHostBuilder} has started waits as {@link
-   * HostThreads#close()} does; for any other this is {@link #shutdown}.
+   * RaftNode#close()} does; for any other this is {@link #shutdown}.
    */
   @Override
-  public void close() {
-    if (threads == null) {
-      shutdown();
-    } else {
-      threads.close();
-    }
-  }
-
-  /**
-   * Stops a host whose {@link #shutdown} does not finish because an agent is stuck or no longer
-   * run: closes the transport, closes the log engine if its worker responds within 2 seconds, and
-   * fails all open futures and {@link #terminated}. Nothing is applied or acknowledged afterwards,
-   * but for a batch that the state machine already has. Not for a thread that runs an agent; {@link
-   * dev.balsa.raft.node.threads.HostThreads} calls it when needed.
-   *
-   * @param cause what {@link #terminated} fails with
-   * @param callbacks completes the futures, one task each, and so runs their callbacks
-   */
-  public void abort(Throwable cause, Executor callbacks) {
-    host.shutdown().abort(cause, callbacks);
-  }
+  public abstract void close();
 
   /** The settings that the host was built with. */
-  public NodeOptions options() {
-    return context.options;
-  }
+  public abstract NodeOptions options();
 
   /**
    * Done when the host has stopped; exceptionally with the cause if it stopped by itself. Completed
    * by the apply worker: what hangs on it must not block, nor end the process.
    */
-  public CompletableFuture<Void> terminated() {
-    return host.shutdown().terminated().copy();
-  }
+  public abstract CompletableFuture<Void> terminated();
 
   /**
    * Whether one of the loops has not run for 5 seconds, for any reason. Its groups then neither
    * vote nor serve, and their status is out of date. Always false on a host whose agents the caller
    * runs. Never blocks.
    */
-  public boolean isLoopStalled() {
-    return stalls.isStalled;
-  }
+  public abstract boolean isLoopStalled();
 
   /**
    * For how long a {@linkplain #isLoopStalled stalled} loop has been blocked by something that a
@@ -531,19 +278,13 @@ public final class RaftHost implements AutoCloseable {
    * stalled. GC pauses, a suspended process, and time in a state machine or the storage do not
    * count. For a liveness probe. Never blocks.
    */
-  public Duration loopBlockedTime() {
-    return Duration.ofSeconds(stalls.blockedSeconds);
-  }
+  public abstract Duration loopBlockedTime();
 
   /** The unfinished repairs of all groups, ordered by group; normally empty. */
-  public List<RepairStatus> repairs() {
-    return context.repairs.all();
-  }
+  public abstract List<RepairStatus> repairs();
 
   /** What it has done so far. */
-  public HostMetrics metrics() {
-    return metrics;
-  }
+  public abstract HostMetrics metrics();
 
   /** Collects what a host is made of. */
   public static final class Builder {
@@ -692,8 +433,7 @@ public final class RaftHost implements AutoCloseable {
       }
       requireCarried("maxCommandBytes", (long) options.maxCommandBytes() + Entry.OVERHEAD_BYTES);
       requireCarried("maxBytesPerAppend", options.maxBytesPerAppend());
-      return new RaftHost(
-          new HostContext(
+      HostContext context = new HostContext(
               clock,
               storage,
               transport,
@@ -703,8 +443,8 @@ public final class RaftHost implements AutoCloseable {
               requiresAllFounders,
               foundsWithoutOrder,
               backgroundThreads,
-              maxFeatureLevel),
-          traces);
+              maxFeatureLevel);
+      return new RunningHost(context, traces, new HostMetrics(context.metrics));
     }
 
     /** One message that is too long would never arrive, and hold up all that follows it. */

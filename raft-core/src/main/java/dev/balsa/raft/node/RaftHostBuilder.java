@@ -5,6 +5,7 @@ import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupException;
 import dev.balsa.raft.backup.RestoreOptions;
 import dev.balsa.raft.backup.RestoreResult;
+import dev.balsa.raft.node.impl.RunningHost;
 import dev.balsa.raft.spi.LogDirectory;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.Transport;
@@ -225,7 +226,7 @@ public final class RaftHostBuilder {
             throw new IllegalArgumentException("storage and transport are both needed");
           }
           RaftHost host = launch.open().build();
-          return host.on(launch.run(host), launch.origin());
+          return RunningHost.of(host).on(launch.run(host), launch.origin());
         });
   }
 }

@@ -3,63 +3,23 @@ package dev.balsa.raft.node;
 
 import dev.balsa.raft.backup.BackupInfo;
 import dev.balsa.raft.backup.BackupWriter;
-import dev.balsa.raft.backup.GroupImage;
-import dev.balsa.raft.health.CallTrace;
-import dev.balsa.raft.health.Calls;
-import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.lease.LeaseReads;
-import dev.balsa.raft.load.Origin;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
-import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.Status;
-import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.raft.node.ReplicaCondition.Use;
-import dev.balsa.raft.node.admission.CommandAdmission;
-import dev.balsa.raft.node.apply.Waiter;
-import dev.balsa.raft.node.context.Addresses;
-import dev.balsa.raft.node.context.HostContext;
-import dev.balsa.raft.node.context.Suspension;
-import dev.balsa.raft.node.loop.GroupLoop;
-import dev.balsa.raft.node.metrics.CallMeters;
-import dev.balsa.raft.node.request.Delays;
-import dev.balsa.raft.node.request.FoundingOrder;
-import dev.balsa.raft.node.request.MembershipRequest;
-import dev.balsa.raft.node.request.Proposal;
-import dev.balsa.raft.node.request.Read;
-import dev.balsa.raft.node.request.Refusals;
-import dev.balsa.raft.node.request.ReplaceAsk;
-import dev.balsa.raft.node.request.Request;
-import dev.balsa.raft.node.request.RestoreAsk;
-import dev.balsa.raft.node.request.SnapshotAsk;
-import dev.balsa.raft.node.request.Transfer;
-import dev.balsa.raft.node.sched.HostFuture;
-import dev.balsa.raft.node.sched.LoopStalls;
-import dev.balsa.raft.node.sched.RequestGate;
-import dev.balsa.raft.node.snapshot.GroupCaptures;
-import dev.balsa.raft.node.threads.HostThreads;
-import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.Report;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import java.util.function.Function;
-import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
 /**
  * One member of one Raft group, running: the face for the ordinary case of a {@code RaftHost} with
@@ -74,88 +34,27 @@ import java.util.stream.Collectors;
  *
  * @param <R> what applying a command results in
  */
-public final class RaftNode<R> implements AutoCloseable {
-  static {
-    Origin.register((node, entry, origin) -> ((RaftNode<?>) node).proposeChecked(entry, origin));
-    HealthAccess.registerMachines(node -> ((RaftNode<?>) node).loop.features().machineView);
-    HealthAccess.registerWrongBuilds(node -> ((RaftNode<?>) node).context.state.wrongBuilds);
-    HealthAccess.registerProgress(
-        node -> ((RaftNode<?>) node).isLoopStalled(),
-        node -> ((RaftNode<?>) node).loop.health().snapshotAdvances());
-    HealthAccess.registerNode(
-        node -> ((RaftNode<?>) node).context.calls,
-        node -> ((RaftNode<?>) node).loop.health().activity().progress(),
-        node -> ((RaftNode<?>) node).loop.features().notes(),
-        node -> ((RaftNode<?>) node).context.metrics.hostsReplaced.add(1));
-  }
-
-  private final HostContext context;
-  private final RaftHost host;
-  private final GroupLoop<R> loop;
-
-  /** Whether the caller is needed for a request that involves no peer, and for any other. */
-  private final BooleanSupplier localThreads;
-
-  private final BooleanSupplier neededThreads;
-
-  /** Null for a node of a {@link RaftHost}, whose owner runs the agents. */
-  private final HostThreads threads;
-
-  /** Done a little after the group has ended: when those who wait for it are told. */
-  private final CompletableFuture<Void> toldEnd;
-
-  RaftNode(HostContext context, RaftHost host, GroupLoop<R> loop) {
-    this(context, host, loop, null, loop.health().terminated());
-  }
-
-  private RaftNode(
-      HostContext context,
-      RaftHost host,
-      GroupLoop<R> loop,
-      HostThreads threads,
-      CompletableFuture<Void> toldEnd) {
-    this.context = context;
-    this.host = host;
-    this.loop = loop;
-    BooleanSupplier runsAgent = context.threads.neededForRequests(loop.host());
-    this.localThreads = runsAgent;
-    this.neededThreads =
-        () ->
-            runsAgent.getAsBoolean()
-                || context.transport.isOnlyThread() && loop.membership().voters().size() > 1;
-    this.threads = threads;
-    this.toldEnd = toldEnd;
-  }
+public abstract class RaftNode<R> implements AutoCloseable {
+  /** Only Balsa implements this class. */
+  protected RaftNode() {}
 
   /** A builder of a node with threads of its own. */
   public static <R> RaftNodeBuilder<R> builder() {
     return new RaftNodeBuilder<>();
   }
 
-  /** The same node, on threads of its own. */
-  RaftNode<R> on(HostThreads threads) {
-    CompletableFuture<Void> ended = loop.health().terminated();
-    return new RaftNode<>(context, host, loop, threads, threads.relay(ended));
-  }
-
   /** Who this member is. */
-  public MemberId self() {
-    return context.identity.member();
-  }
+  public abstract MemberId self();
 
   /** The group's id. */
-  public long group() {
-    return loop.id();
-  }
+  public abstract long group();
 
   /**
    * The host that runs this group, for example to {@linkplain RaftHost#recover recover} it. If
    * {@link #builder} has started this node, the node owns its host: add no group to that host, and
    * close the node instead of it. For any thread.
    */
-  public RaftHost host() {
-    return host;
-  }
+  public abstract RaftHost host();
 
   /**
    * Replicates a command: completes when it is committed and applied on this member, with what the
@@ -174,9 +73,7 @@ public final class RaftNode<R> implements AutoCloseable {
    *
    * @param command copied before this method returns, so the caller may reuse the array
    */
-  public CompletableFuture<R> propose(byte[] command) {
-    return propose(command, true);
-  }
+  public abstract CompletableFuture<R> propose(byte[] command);
 
   /**
    * As {@link #propose}, but takes ownership of the array instead of copying it.
@@ -184,38 +81,7 @@ public final class RaftNode<R> implements AutoCloseable {
    * @param command must never be changed afterwards, not even once the future is complete: the same
    *     array is written to the log, cached and sent to other members
    */
-  public CompletableFuture<R> proposeNoCopy(byte[] command) {
-    return propose(command, false);
-  }
-
-  /**
-   * Internal: as {@link #proposeNoCopy}, for the entries of Balsa's typed layer.
-   *
-   * @hidden
-   */
-  public CompletableFuture<R> proposeChecked(MachineControl.CheckedEntry entry) {
-    return proposeChecked(entry, Origin.BYTES);
-  }
-
-  private CompletableFuture<R> proposeChecked(MachineControl.CheckedEntry entry, Origin origin) {
-    entry.term().ifPresent(RaftNode::requireTerm);
-    MachineControl control = loop.features().control;
-    CompletableFuture<R> attempt =
-        admit(
-            entry.bytes(),
-            false,
-            control != null && control.isInternal(entry.bytes()),
-            origin,
-            proposal -> {
-              proposal.isRepeatable = entry.isRepeatable();
-              proposal.term = entry.term().orElse(proposal.term);
-            });
-    if (origin.trace() != null) {
-      origin.trace().set("balsa.bytes", (long) entry.bytes().length);
-      origin.trace().onAttempt("member " + MemberId.text(self().id()), attempt);
-    }
-    return attempt;
-  }
+  public abstract CompletableFuture<R> proposeNoCopy(byte[] command);
 
   /**
    * As {@link #propose}, for a command that this member decided on as the leader of {@code term}.
@@ -225,17 +91,7 @@ public final class RaftNode<R> implements AutoCloseable {
    * @param term from {@link NodeListener#onLeaderReady} or {@link #readyTerm}; 0 is always refused
    * @throws IllegalArgumentException if {@code term} is negative
    */
-  public CompletableFuture<R> proposeAsLeader(long term, byte[] command) {
-    requireTerm(term);
-    return propose(command, true, proposal -> proposal.term = term);
-  }
-
-  private static void requireTerm(long term) {
-    if (term < 0) {
-      throw new IllegalArgumentException(
-          "term must be at least 0, but is " + term + "; pass the term of onLeaderReady");
-    }
-  }
+  public abstract CompletableFuture<R> proposeAsLeader(long term, byte[] command);
 
   /**
    * The term in which this member leads and has applied everything that earlier leaders committed;
@@ -243,18 +99,7 @@ public final class RaftNode<R> implements AutoCloseable {
    * member steps down or that callback throws. It is not a lease: another member may have been
    * elected already, so write with {@link #proposeAsLeader} and read with {@link #read}.
    */
-  public long readyTerm() {
-    return loop.features().leaderTerm.readyTerm();
-  }
-
-  /**
-   * As {@link #readyTerm}, but also while this member still leads after {@link
-   * NodeListener#onLeaderReady} has thrown. It is for leader-only work that does not depend on the
-   * listener, such as moving shards. Safe for any thread.
-   */
-  public long servingTerm() {
-    return loop.features().leaderTerm.servingTerm();
-  }
+  public abstract long readyTerm();
 
   /**
    * Completes when {@code delay} has passed on the host's {@link NanoClock}, for periodic jobs and
@@ -267,128 +112,20 @@ public final class RaftNode<R> implements AutoCloseable {
    *
    * @param delay not rounded to ticks; zero or less means as soon as possible
    */
-  public CompletableFuture<Void> after(Duration delay) {
-    return delay(Delays.Kind.APPLICATION, delay);
-  }
-
-  /**
-   * Internal: as {@link #after}, with a separate limit, for the retries of Balsa's typed calls.
-   *
-   * @hidden
-   */
-  public CompletableFuture<Void> afterForRetry(Duration delay) {
-    return delay(Delays.Kind.RETRY, delay);
-  }
-
-  /**
-   * Internal: as {@link #after}, but never {@code OVERLOADED}, for Balsa's own timers.
-   *
-   * @hidden
-   */
-  public CompletableFuture<Void> afterInternal(Duration delay) {
-    return delay(Delays.Kind.INTERNAL, delay);
-  }
-
-  private CompletableFuture<Void> delay(Delays.Kind kind, Duration delay) {
-    HostFuture<Void> future = new HostFuture<>(localThreads);
-    Refusal refusal = loop.host().delays().add(kind, loop.health(), loop::isOut, delay, future);
-    return refusal == null ? future : refuse(future, refusal);
-  }
-
-  /** The host's monotonic clock, on which {@link #after} waits. */
-  public NanoClock clock() {
-    return context.clock;
-  }
+  public abstract CompletableFuture<Void> after(Duration delay);
 
   /**
    * As {@link #propose}, and also returns the command's log index. A client that passes it to
    * {@link #readAtLeast} on any member reads its own write.
    */
-  public CompletableFuture<Indexed<R>> proposeIndexed(byte[] command) {
-    HostFuture<Indexed<R>> indexed = newFuture();
-    AtomicReference<Proposal<R>> proposal = new AtomicReference<>();
-    // Not thenApply, which would wrap a refusal in a CompletionException.
-    propose(command, true, proposal::set)
-        .whenComplete(
-            (result, failure) -> {
-              if (failure == null) {
-                indexed.complete(new Indexed<>(proposal.get().index, result));
-              } else {
-                indexed.completeExceptionally(failure);
-              }
-            });
-    return indexed;
-  }
-
-  private CompletableFuture<R> propose(byte[] command, boolean copy) {
-    return propose(command, copy, proposal -> {});
-  }
-
-  private CompletableFuture<R> propose(
-      byte[] command, boolean copy, Consumer<Proposal<R>> beforeSubmit) {
-    MachineControl control = loop.features().control;
-    // Bytes that a typed machine cannot decode would halt every member.
-    if (control != null && command.length <= context.options.maxCommandBytes()) {
-      Optional<RuntimeException> rejection =
-          control.rejectionOf(command, loop.features().acceptsRawCommands);
-      if (rejection.isPresent()) {
-        context.metrics.requestsRefused.incrementAndGet();
-        HostFuture<R> rejected = newFuture();
-        rejected.completeExceptionally(rejection.get());
-        return rejected;
-      }
-    }
-    return admit(command, copy, false, Origin.BYTES, beforeSubmit);
-  }
-
-  private CompletableFuture<R> admit(
-      byte[] command,
-      boolean copy,
-      boolean isInternal,
-      Origin origin,
-      Consumer<Proposal<R>> beforeSubmit) {
-    HostFuture<R> future = newFuture();
-    if (command.length > context.options.maxCommandBytes()) {
-      return refuse(future, Refusals.tooLarge(context.options, command.length, leader()));
-    }
-    CommandAdmission lines = loop.gates().commands;
-    if (!isInternal && maybeShed(lines.refusal(origin, this::leader), Use.PROPOSE, future)) {
-      context.metrics.proposalsShed.add(1);
-      return future;
-    }
-    boolean isCrowding = !isInternal && lines.isCrowding(origin, loop.gates().requests);
-    RequestGate gate = isCrowding ? null : loop.gates().enter(command.length, isInternal);
-    if (gate == null) {
-      return refuseAsOverloaded(future, loop.gates().requests);
-    }
-    byte[] owned;
-    try {
-      owned = copy ? command.clone() : command;
-    } catch (OutOfMemoryError e) {
-      gate.leave(command.length);
-      throw e;
-    }
-    Proposal<R> proposal = new Proposal<>(gate, owned, future);
-    beforeSubmit.accept(proposal);
-    proposal.isInternal = isInternal;
-    proposal.ticket().origin = origin;
-    return submit(proposal, future);
-  }
-
-  /** Refuses a request that would wait too long for the state machine; returns whether it has. */
-  private boolean maybeShed(RefusedException refused, Use use, HostFuture<?> future) {
-    // Any other refusal comes first, because it may send the caller to a member that can serve it.
-    return refused != null && loop.refusalOf(use) == null && future.completeExceptionally(refused);
-  }
+  public abstract CompletableFuture<Indexed<R>> proposeIndexed(byte[] command);
 
   /**
    * Completes with an index when everything that was committed before the call has been applied
    * here: a read of the local state from then on is linearizable. Tries again until {@code
    * requestTimeout} is over; fails with {@link RefusedException}.
    */
-  public CompletableFuture<Long> readIndex() {
-    return readAt(Use.READ, loop.gates().requests, 0, index -> index, false, newFuture());
-  }
+  public abstract CompletableFuture<Long> readIndex();
 
   /**
    * A linearizable read: {@code query} runs on the apply worker, between two batches of commands,
@@ -402,9 +139,7 @@ public final class RaftNode<R> implements AutoCloseable {
    * @param query answers with something that does not change any more, an immutable value or a
    *     copy: the caller looks at it while further commands are applied
    */
-  public <T> CompletableFuture<T> read(Supplier<T> query) {
-    return counted(Calls.Kind.QUERY, query, query(Use.READ, loop.gates().requests, 0, query));
-  }
+  public abstract <T> CompletableFuture<T> read(Supplier<T> query);
 
   /**
    * A read that asks nobody: {@code query} runs as for {@link #read}, with what has been applied
@@ -413,10 +148,7 @@ public final class RaftNode<R> implements AutoCloseable {
    * the call. It is refused with {@code RESTORING} if the {@link #condition} shows that the state
    * may not be the group's.
    */
-  public <T> CompletableFuture<T> readLocally(Supplier<T> query) {
-    return counted(
-        Calls.Kind.QUERY, query, query(Use.LOCAL_READ, loop.gates().localReads, 0, query));
-  }
+  public abstract <T> CompletableFuture<T> readLocally(Supplier<T> query);
 
   /**
    * As {@link #readLocally}, but waits until this member has applied {@code index}. With the index
@@ -430,15 +162,7 @@ public final class RaftNode<R> implements AutoCloseable {
    * @param index a log index of this group; 0 does not wait
    * @throws IllegalArgumentException if the index is negative
    */
-  public <T> CompletableFuture<T> readAtLeast(long index, Supplier<T> query) {
-    if (index < 0) {
-      throw new IllegalArgumentException("index must be at least 0 (index=" + index + ")");
-    }
-    return counted(
-        Calls.Kind.WAITING_QUERY,
-        query,
-        query(Use.LOCAL_READ, loop.gates().indexReads, index, query));
-  }
+  public abstract <T> CompletableFuture<T> readAtLeast(long index, Supplier<T> query);
 
   /**
    * Waits until the answer to {@code query} meets {@code condition}, and completes with that
@@ -459,10 +183,8 @@ public final class RaftNode<R> implements AutoCloseable {
    * @param timeout from the call; with zero or less the condition is tested once. A last run of the
    *     query comes first, so under load slow queries of the host delay the timeout
    */
-  public <T> CompletableFuture<T> readWhen(
-      Supplier<T> query, Predicate<? super T> condition, Duration timeout) {
-    return readWhen(new Object(), query, condition, timeout);
-  }
+  public abstract <T> CompletableFuture<T> readWhen(
+      Supplier<T> query, Predicate<? super T> condition, Duration timeout);
 
   /**
    * As {@link #readWhen(Supplier, Predicate, Duration)}, for many callers of one query. Those with
@@ -470,19 +192,8 @@ public final class RaftNode<R> implements AutoCloseable {
    *
    * @param key immutable, and equal only for queries that always have the same answer
    */
-  public <T> CompletableFuture<T> readWhen(
-      Object key, Supplier<T> query, Predicate<? super T> condition, Duration timeout) {
-    HostFuture<T> future = newFuture();
-    Waiter<T> waiter = new Waiter<>(key, query, condition, timeout, clock().nanoTime(), future);
-    var unused = counted(Calls.Kind.WAITING_QUERY, query, future);
-    Read<Long> barrier = loop.features().waiters.admit(waiter);
-    if (barrier == null) {
-      return refuse(future, Refusals.tooManyWaiters(context.options, context.waiters, leader()));
-    }
-    CompletableFuture<T> answer =
-        loop.features().leases.maybeTake(barrier) ? future : submit(barrier, future);
-    return query instanceof Calls.Uncounted ? answer : context.calls.carryContext(answer);
-  }
+  public abstract <T> CompletableFuture<T> readWhen(
+      Object key, Supplier<T> query, Predicate<? super T> condition, Duration timeout);
 
   /**
    * As {@link #read}, but commands go on while the report runs. It sees the state at which {@code
@@ -492,87 +203,7 @@ public final class RaftNode<R> implements AutoCloseable {
    * {@code OVERLOADED} if the host has 32 open reports, and with {@code RESTORING} if its database
    * is closed or replaced meanwhile. Both are retryable.
    */
-  public <T> CompletableFuture<T> report(Supplier<Report<T>> query) {
-    return startReport(
-        Calls.Kind.QUERY,
-        query,
-        query instanceof Calls.ForOperator
-            ? begin -> query(Use.SUPPLY_STATE, loop.gates().requests, 0, begin)
-            : this::read);
-  }
-
-  /** As {@link #report}, on the state that {@link #readAtLeast} would see. */
-  public <T> CompletableFuture<T> reportAtLeast(long index, Supplier<Report<T>> query) {
-    return startReport(Calls.Kind.WAITING_QUERY, query, begin -> readAtLeast(index, begin));
-  }
-
-  private <T> CompletableFuture<T> startReport(
-      Calls.Kind kind,
-      Supplier<Report<T>> query,
-      Function<Supplier<Runnable>, CompletableFuture<Runnable>> read) {
-    HostFuture<T> result = newFuture();
-    context.reports.start(group(), Objects.requireNonNull(query, "query"), result, read);
-    return counted(kind, query, CallTrace.endWith(maybeTrace(kind, query), result));
-  }
-
-  private CallTrace maybeTrace(Calls.Kind kind, Supplier<?> query) {
-    return query instanceof Calls.Uncounted
-        ? null
-        : context.calls.maybeTrace(group(), kind, CallMeters.typeOf(query), null);
-  }
-
-  private <T> CompletableFuture<T> query(
-      Use use, RequestGate gate, long minIndex, Supplier<T> query) {
-    Calls.Kind kind = gate == loop.gates().indexReads ? Calls.Kind.WAITING_QUERY : Calls.Kind.QUERY;
-    CallTrace trace = maybeTrace(kind, query);
-    HostFuture<T> future =
-        gate == loop.gates().localReads ? new HostFuture<>(localThreads) : newFuture();
-    return CallTrace.endWith(
-        trace,
-        readAt(use, gate, minIndex, index -> timed(use, query, trace, future), true, future));
-  }
-
-  private <T> T timed(Use use, Supplier<T> query, CallTrace trace, CompletableFuture<T> future) {
-    // The finding may have been applied since the read was accepted, as in a replay.
-    if (use != Use.SUPPLY_STATE && loop.features().odd.refusesCalls()) {
-      throw new RefusedException(loop.health().refusal(Limit.ODD, leader()));
-    }
-    long start = context.clock.nanoTime();
-    loop.gates().queries.beforeQuery(start);
-    try {
-      return context.queries.run(group(), query, future::isDone);
-    } finally {
-      long end = context.clock.nanoTime();
-      loop.gates().queries.onRan(start, end);
-      context.calls.onQueryRan(group(), query, end - start);
-      if (trace != null) {
-        trace.onQueryRan(end - start);
-      }
-    }
-  }
-
-  private <T> CompletableFuture<T> readAt(
-      Use use,
-      RequestGate gate,
-      long minIndex,
-      LongFunction<T> query,
-      boolean runsUserCode,
-      HostFuture<T> future) {
-    boolean isLocal = use == Use.LOCAL_READ;
-    if (runsUserCode && maybeShed(loop.gates().queries.refusal(this::leader), use, future)) {
-      context.metrics.requestsRefused.incrementAndGet();
-      return future;
-    }
-    if (!gate.maybeEnter(0)) {
-      return refuseAsOverloaded(future, gate);
-    }
-    Read<T> read = new Read<>(gate, isLocal, minIndex, query, future);
-    read.isForBackup = use == Use.SUPPLY_STATE;
-    if (runsUserCode) {
-      read.countIn(loop.gates().queries);
-    }
-    return !isLocal && loop.features().leases.maybeTake(read) ? future : submit(read, future);
-  }
+  public abstract <T> CompletableFuture<T> report(Supplier<Report<T>> query);
 
   /**
    * Turns lease reads on or off for this group, or changes their length. With a valid lease, {@link
@@ -584,22 +215,14 @@ public final class RaftNode<R> implements AutoCloseable {
    * settings, so call it with the same value on every member. A node on which it was not called
    * keeps the group's settings, which {@link Membership#leaseReads} shows.
    */
-  public void setLeaseReads(LeaseReads settings) {
-    loop.features().leases.set(Objects.requireNonNull(settings, "settings"));
-  }
+  public abstract void setLeaseReads(LeaseReads settings);
 
   /**
    * Hands leadership to {@code target}, 0 for whichever member is furthest. Completes when this
    * member leads no more; fails with {@link RefusedException}, also if that does not come about
    * within an election timeout.
    */
-  public CompletableFuture<Void> transferLeadership(long target) {
-    HostFuture<Void> future = newFuture();
-    if (!loop.gates().requests.maybeEnter(0)) {
-      return refuseAsOverloaded(future, loop.gates().requests);
-    }
-    return submit(new Transfer(loop.gates().requests, target, future), future);
-  }
+  public abstract CompletableFuture<Void> transferLeadership(long target);
 
   /**
    * Changes who is a member. Completes when the change is committed, and certain, with the
@@ -626,18 +249,14 @@ public final class RaftNode<R> implements AutoCloseable {
    * leader has removed, unless its {@linkplain dev.balsa.raft.model.Member#bound incarnation} is
    * stated.
    */
-  public CompletableFuture<Membership> changeMembership(MembershipChange change) {
-    return changeMembership(change, MembershipRequest.Kind.CHANGE);
-  }
+  public abstract CompletableFuture<Membership> changeMembership(MembershipChange change);
 
   /**
    * As {@link #changeMembership}, but appends the change without checking who is reachable, and
    * cancels a change that is still being checked. <b>If the new voters do not reach a quorum, the
    * group stops serving until they do, and the change cannot be taken back.</b>
    */
-  public CompletableFuture<Membership> forceMembershipChange(MembershipChange change) {
-    return changeMembership(change, MembershipRequest.Kind.FORCE);
-  }
+  public abstract CompletableFuture<Membership> forceMembershipChange(MembershipChange change);
 
   /**
    * As {@link #changeMembership}, on any member: one that does not lead sends the change to the
@@ -649,19 +268,7 @@ public final class RaftNode<R> implements AutoCloseable {
    * CHANGE_PENDING} while it forwards another change of members, and with {@code TOO_LARGE} over
    * 256 KiB. The outcome is unknown if the leader restarts, or is silent for the request timeout.
    */
-  public CompletableFuture<Membership> requestMembershipChange(MembershipChange change) {
-    return changeMembership(change, MembershipRequest.Kind.FORWARD);
-  }
-
-  private CompletableFuture<Membership> changeMembership(
-      MembershipChange given, MembershipRequest.Kind kind) {
-    String problem = Addresses.problemOf(given, context.transport);
-    if (problem != null) {
-      return refuse(newFuture(), new Refusal(Refusal.Reason.INVALID_CHANGE, leader(), problem));
-    }
-    MembershipChange change = Addresses.normalized(given, context.transport);
-    return reconfigure(kind, change);
-  }
+  public abstract CompletableFuture<Membership> requestMembershipChange(MembershipChange change);
 
   /**
    * Orders this founder to elect the first leader of a new, restored or imported cluster, with the
@@ -678,17 +285,7 @@ public final class RaftNode<R> implements AutoCloseable {
    * @return true if this member has founded the cluster; false if it existed, or another founder
    *     was first
    */
-  public CompletableFuture<Boolean> found(Duration timeout) {
-    if (timeout.isNegative() || timeout.isZero()) {
-      throw new IllegalArgumentException("the timeout must be more than 0, but is " + timeout);
-    }
-    HostFuture<Boolean> future = newFuture();
-    if (!loop.gates().requests.maybeEnter(0)) {
-      return refuseAsOverloaded(future, loop.gates().requests);
-    }
-    long nanos = TimeUnit.NANOSECONDS.convert(timeout);
-    return submit(new FoundingOrder(loop.gates().requests, future, nanos), future);
-  }
+  public abstract CompletableFuture<Boolean> found(Duration timeout);
 
   /**
    * Raises the group's {@linkplain Membership#featureLevel() feature level} to {@link
@@ -705,9 +302,7 @@ public final class RaftNode<R> implements AutoCloseable {
    * and refused with an odd member. Otherwise it fails as {@link #changeMembership} does. Safe to
    * repeat.
    */
-  public CompletableFuture<Membership> raiseFeatureLevel() {
-    return raiseFeatureLevelTo(RaftHost.supportedFeatureLevel());
-  }
+  public abstract CompletableFuture<Membership> raiseFeatureLevel();
 
   /**
    * As {@link #raiseFeatureLevel}, but only to this level; a group at or above it stays as it is. A
@@ -716,51 +311,13 @@ public final class RaftNode<R> implements AutoCloseable {
    *
    * @throws IllegalArgumentException unless it is 1 to {@link RaftHost#supportedFeatureLevel}
    */
-  public CompletableFuture<Membership> raiseFeatureLevelTo(int level) {
-    if (level < 1 || level > RaftHost.supportedFeatureLevel()) {
-      throw new IllegalArgumentException(
-          "the feature level must be 1 to %s in this release, but is %s"
-              .formatted(RaftHost.supportedFeatureLevel(), level));
-    }
-    HostFuture<Membership> future = newFuture();
-    CompletableFuture<?> checked = LevelObstacles.check(this, loop, level);
-    if (checked == null) {
-      return submitRaise(level, future);
-    }
-    var unused =
-        checked.whenComplete(
-            (done, failure) -> {
-              if (failure == null) {
-                var unusedSame = submitRaise(level, future);
-              } else {
-                future.completeExceptionally(RaftException.from(failure));
-              }
-            });
-    return future;
-  }
-
-  private CompletableFuture<Membership> submitRaise(int level, HostFuture<Membership> future) {
-    if (!loop.gates().requests.maybeEnter(0)) {
-      return refuseAsOverloaded(future, loop.gates().requests);
-    }
-    return submit(MembershipRequest.raise(loop.gates().requests, level, future), future);
-  }
+  public abstract CompletableFuture<Membership> raiseFeatureLevelTo(int level);
 
   /**
    * The version of the user's service that the group uses, as applied on this member. It starts at
    * 1 and never falls. See {@code dev.balsa.raft.service.Versioned}.
    */
-  public int applicationVersion() {
-    return loop.features().control == null ? 1 : loop.features().control.version();
-  }
-
-  /**
-   * The control of a typed state machine; empty for another. {@code GroupSettings.of(node)} in
-   * {@code dev.balsa.raft.service} reads the group's recorded settings from it.
-   */
-  public Optional<MachineControl> machineControl() {
-    return Optional.ofNullable(loop.features().control);
-  }
+  public abstract int applicationVersion();
 
   /**
    * Raises the {@linkplain #applicationVersion application version}, from any member. Call it when
@@ -776,21 +333,7 @@ public final class RaftNode<R> implements AutoCloseable {
    * timeout. They can refuse it with the codes {@link RefusedException#MIGRATION_REFUSED} and
    * {@link RefusedException#MIGRATIONS_DIFFER}.
    */
-  public CompletableFuture<Void> raiseApplicationVersion(int version) {
-    HostFuture<Void> future = newFuture();
-    if (loop.features().polls == null || version < applicationVersion()) {
-      String why =
-          loop.features().polls == null
-              ? "application versions need a typed state machine"
-              : "the application version is "
-                  + applicationVersion()
-                  + " and cannot be lowered to "
-                  + version;
-      return refuse(future, new Refusal(Refusal.Reason.INVALID_CHANGE, leader(), why));
-    }
-    new VersionRaise(this, loop, context, version, future).start();
-    return future;
-  }
+  public abstract CompletableFuture<Void> raiseApplicationVersion(int version);
 
   /**
    * Compares the replicas, from any member: each hashes its state and sessions at one log index, in
@@ -801,40 +344,14 @@ public final class RaftNode<R> implements AutoCloseable {
    * <p>Refused with {@code INVALID_CHANGE} without a typed state machine. Otherwise it fails as
    * {@link #propose} does. Safe to repeat. A call during a check waits for the next one.
    */
-  public CompletableFuture<StateCheck> checkState() {
-    HostFuture<StateCheck> future = newFuture();
-    if (loop.features().checks == null) {
-      String why = "a state check needs a typed state machine";
-      return refuse(future, new Refusal(Refusal.Reason.INVALID_CHANGE, leader(), why));
-    }
-    RequestGate gate = loop.gates().enter(0, true);
-    if (gate == null) {
-      return refuseAsOverloaded(future, loop.gates().requests);
-    }
-    var unused =
-        loop.features()
-            .checks
-            .request()
-            .whenComplete(
-                (result, failure) -> {
-                  gate.leave(0);
-                  if (failure == null) {
-                    future.complete(result);
-                  } else {
-                    future.completeExceptionally(failure);
-                  }
-                });
-    return future;
-  }
+  public abstract CompletableFuture<StateCheck> checkState();
 
   /**
    * The ids of the members whose replicas a {@linkplain #checkState state check} has found to
    * differ from a majority. The list is replicated, and this is as applied here. A member stays in
    * it until a later check finds it equal, or it is removed.
    */
-  public List<Long> oddMembers() {
-    return loop.features().findings().odd();
-  }
+  public abstract List<Long> oddMembers();
 
   /**
    * Declares this replica's state right, although it is one of the {@link #oddMembers}. Such a
@@ -843,20 +360,7 @@ public final class RaftNode<R> implements AutoCloseable {
    * with a restart or the next state check. Has no effect on a replica that is not odd. For any
    * thread.
    */
-  public void chooseState() {
-    loop.features().odd.choose();
-  }
-
-  /** As {@link RaftHost#unhealthyReplicas}, for all members. Check it before you remove one. */
-  public CompletableFuture<Map<Long, String>> unhealthyMembers() {
-    return host.unhealthyReplicas(
-        group(), loop.membership().members().stream().map(Member::id).collect(Collectors.toSet()));
-  }
-
-  /** As {@link #oddMembers}, for replicas that differed while no majority could decide. */
-  public List<Long> undecidedMembers() {
-    return loop.features().findings().undecided();
-  }
+  public abstract void chooseState();
 
   /**
    * Ends a joint configuration that was to be left explicitly; fails as {@link #changeMembership}
@@ -865,20 +369,7 @@ public final class RaftNode<R> implements AutoCloseable {
    * @param expected the {@linkplain Membership#id() id} of the joint configuration; null for
    *     whichever is in force
    */
-  public CompletableFuture<Membership> leaveJoint(EntryId expected) {
-    return reconfigure(
-        MembershipRequest.Kind.LEAVE_JOINT, MembershipChange.none().expecting(expected));
-  }
-
-  private CompletableFuture<Membership> reconfigure(
-      MembershipRequest.Kind kind, MembershipChange change) {
-    HostFuture<Membership> future = newFuture();
-    RequestGate gate = loop.gates().enter(0, true);
-    if (gate == null) {
-      return refuseAsOverloaded(future, loop.gates().requests);
-    }
-    return submit(new MembershipRequest(gate, kind, change, future), future);
-  }
+  public abstract CompletableFuture<Membership> leaveJoint(EntryId expected);
 
   /**
    * Takes a snapshot now, rather than when enough has been written: before a planned restart, say,
@@ -891,54 +382,18 @@ public final class RaftNode<R> implements AutoCloseable {
    * {@linkplain #restoreFromLeader repaired}, and with the cause if the snapshot could not be
    * written, which harms nothing else.
    */
-  public CompletableFuture<Long> takeSnapshot() {
-    HostFuture<Long> future = new HostFuture<>(context.threads.neededForSnapshots(loop.host()));
-    if (!loop.gates().requests.maybeEnter(0)) {
-      return refuseAsOverloaded(future, loop.gates().requests);
-    }
-    return submit(new SnapshotAsk(loop.gates().requests, future), future);
-  }
+  public abstract CompletableFuture<Long> takeSnapshot();
 
   /**
    * Writes a backup of this group while it serves, from any member, and closes {@code writer}. It
    * holds every command that was acknowledged before the call. Blocks, so it is not for a callback.
-   * Throws what {@link #capture} fails with.
-   */
-  public BackupInfo backup(BackupWriter writer) throws IOException {
-    try (writer;
-        GroupImage image = GroupImage.await(capture())) {
-      writer.add(image);
-      return writer.finish();
-    }
-  }
-
-  /**
-   * Freezes a state with every command that was acknowledged before the call, for a backup. A state
-   * in memory is stored as by {@link #takeSnapshot}; a database makes and verifies a checkpoint.
-   * That has no time limit. Close the image.
    *
-   * <p>Fails as {@link #readIndex} does, and with what the state machine or the disk has thrown.
-   * Refused with {@code OVERLOADED} while two images of this replica are open, and with {@code
-   * RESTORING} on one of the {@link #oddMembers}.
+   * <p>A state in memory is stored as by {@link #takeSnapshot}; a database makes and verifies a
+   * checkpoint. That has no time limit. Throws what {@link #readIndex} fails with, and what the
+   * state machine or the disk has thrown. Refused with {@code OVERLOADED} during two other backups
+   * of this replica, and with {@code RESTORING} on one of the {@link #oddMembers}.
    */
-  public CompletableFuture<GroupImage> capture() {
-    HostFuture<GroupImage> future = new HostFuture<>(context.threads::isNeededToStop);
-    CompletableFuture<Long> caughtUp =
-        readAt(Use.SUPPLY_STATE, loop.gates().requests, 0, index -> index, false, newFuture());
-    var unused =
-        caughtUp
-            .thenCompose(
-                index -> {
-                  if (loop.features().odd.isSelfOdd()) {
-                    String why = "a state check has found this replica wrong; back up another";
-                    throw new RefusedException(
-                        new Refusal(Refusal.Reason.RESTORING, leader(), why));
-                  }
-                  return loop.features().captures.capture(this::takeSnapshot);
-                })
-            .whenComplete((image, failure) -> GroupCaptures.pass(image, failure, future));
-    return future;
-  }
+  public abstract BackupInfo backup(BackupWriter writer) throws IOException;
 
   /**
    * Has this member's state machine restored from a snapshot of the leader's, because what it holds
@@ -954,13 +409,7 @@ public final class RaftNode<R> implements AutoCloseable {
    * fetch its snapshot does not count. A leader that has lost its own state does not hand over to
    * it: if no other voter has a state, restart this member to withdraw the request.
    */
-  public CompletableFuture<Void> restoreFromLeader() {
-    HostFuture<Void> future = newFuture();
-    if (!loop.gates().requests.maybeEnter(0)) {
-      return refuseAsOverloaded(future, loop.gates().requests);
-    }
-    return submit(new RestoreAsk(loop.gates().requests, future), future);
-  }
+  public abstract CompletableFuture<Void> restoreFromLeader();
 
   /**
    * Replaces this member's state by the leader's, and keeps the old database or snapshot. Use it on
@@ -976,175 +425,29 @@ public final class RaftNode<R> implements AutoCloseable {
    * other voter answers within the request timeout that it can supply the state. A group that has
    * ended cannot ask, and needs only a reachable voter. For any thread.
    */
-  public CompletableFuture<Void> replaceState() {
-    if (loop.health().hasFailed()) {
-      return host.discardState(loop);
-    }
-    HostFuture<Void> future = newFuture();
-    if (!loop.gates().requests.maybeEnter(0)) {
-      return refuseAsOverloaded(future, loop.gates().requests);
-    }
-    return submit(new ReplaceAsk(loop.gates().requests, future), future);
-  }
-
-  private <T> CompletableFuture<T> submit(Request<?> request, CompletableFuture<T> future) {
-    if (loop.health().isClosing()) {
-      request.refuse(new Refusal(Refusal.Reason.STOPPED, leader()));
-      return future;
-    }
-    Suspension suspension = loop.health().suspension();
-    Suspension.Halt halt = suspension.halt();
-    if (halt != null
-        && (request instanceof Proposal || request instanceof Read)
-        && suspension.scopeOf(halt) == HaltedEntry.Scope.GROUP) {
-      request.fail(
-          new RefusedException(
-              Refusals.halted(group(), halt.entry().index()), RefusedException.HALTED));
-      return future;
-    }
-    if (loop.features().applyBehind.holds()
-        && (request instanceof Proposal || request instanceof Read)) {
-      // The loop's refusal would wait for the apply worker, which is what is stalled.
-      request.refuse(loop.health().refusal(Limit.APPLY_BEHIND, leader()));
-      return future;
-    }
-    loop.requests().add(request);
-    return future;
-  }
-
-  private <F extends CompletableFuture<?>> F counted(Calls.Kind kind, Supplier<?> query, F read) {
-    if (!(query instanceof Calls.Uncounted)) {
-      var unused = context.calls.track(group(), kind, (CompletableFuture<?>) read);
-    }
-    return read;
-  }
-
-  private <T> HostFuture<T> newFuture() {
-    return new HostFuture<>(neededThreads);
-  }
-
-  private <T> CompletableFuture<T> refuseAsOverloaded(HostFuture<T> future, RequestGate gate) {
-    return refuse(future, Refusals.overloaded(context.options, gate, leader()));
-  }
-
-  private <T> CompletableFuture<T> refuse(HostFuture<T> future, Refusal refusal) {
-    context.metrics.requestsRefused.incrementAndGet();
-    future.completeExceptionally(new RefusedException(refusal));
-    return future;
-  }
-
-  private long leader() {
-    return loop.status().leader();
-  }
+  public abstract CompletableFuture<Void> replaceState();
 
   /**
    * A recent picture of the node: at most one turn of the loop old, but for a leader's view of its
    * peers, which is brought up to date when somebody asks, and so may be that of the last question.
    * A node that has stopped or failed is a follower without a leader.
    */
-  public Status status() {
-    return loop.status();
-  }
-
-  /**
-   * The {@linkplain dev.balsa.raft.model.Member#clientAddress client address} of the leader, to
-   * redirect a client to. Empty if no leader is known, or it has stated none.
-   */
-  public Optional<String> leaderClientAddress() {
-    Status status = status();
-    return status.membership().clientAddress(status.leader());
-  }
+  public abstract Status status();
 
   /** The unfinished repairs of this group and of the whole data directory; normally empty. */
-  public List<RepairStatus> repairs() {
-    return context.repairs.of(loop.id());
-  }
+  public abstract List<RepairStatus> repairs();
 
   /**
    * What this replica may do now. A health check asks {@code condition().permits(READY)}, and
    * whether {@link #status} names a leader. For any thread; allocates nothing.
    */
-  public ReplicaCondition condition() {
-    ReplicaCondition now = loop.condition();
-    // A closing node finishes the requests that it has accepted, and takes no others.
-    return loop.health().isClosing() ? now.with(Limit.STOPPED, true) : now;
-  }
-
-  /**
-   * Internal: the runbook's names for the founding conflict in {@link #status} and for the cause of
-   * a failure, as far as there are any.
-   *
-   * @hidden
-   */
-  public List<String> problems() {
-    return loop.problems();
-  }
+  public abstract ReplicaCondition condition();
 
   /**
    * How far this member is with a snapshot, as text for operators, such as "fetching the snapshot
    * at index 7: 100 of 900 bytes". Empty if it neither fetches nor loads one. For any thread.
    */
-  public Optional<String> snapshotProgress() {
-    return loop.isOut() ? Optional.empty() : loop.health().snapshotProgress();
-  }
-
-  /** Whether this member waits for another member's state, and serves no reads until it has it. */
-  public boolean isRestoring() {
-    ReplicaCondition now = condition();
-    return now.has(Limit.RESTORING) || now.has(Limit.DISCARDED);
-  }
-
-  /**
-   * Whether this replica keeps its files but neither votes nor serves, because its log may lack
-   * writes or contradicts its leader's. {@link #repairs} says why.
-   */
-  public boolean isWithdrawn() {
-    return condition().has(Limit.WITHDRAWN);
-  }
-
-  /** Whether this member has found its database corrupt, and has not replaced it yet. */
-  public boolean isCorrupt() {
-    return loop.health().stateFence().isCorrupt();
-  }
-
-  /** Whether the gauge {@code groups_apply_stalled} counts this replica. */
-  public boolean isApplyStalled() {
-    return loop.features().isApplyStalled();
-  }
-
-  /**
-   * Whether this replica has been without a working leader for so long that clients should try
-   * another member. That holds one election timeout after it lost its leader, and at once after it
-   * stepped down itself, as a leader does after an election timeout without a quorum. A replica
-   * that has just started gets five election timeouts, which count from its first request if its
-   * election was queued behind those of other groups. A shard's replica gets as long for its
-   * placement to be {@linkplain Limit#UNCONFIRMED confirmed}. For any thread; does not block.
-   */
-  public boolean isLeaderless() {
-    return loop.features().isLeaderless();
-  }
-
-  private boolean isLoopStalled() {
-    return host.isLoopStalled() && LoopStalls.of(host).stalledLoops.contains(loop.host().name());
-  }
-
-  /** Whether this replica has known no leader for five election timeouts. Does not block. */
-  public boolean isElectionOverdue() {
-    return loop.features().isElectionOverdue();
-  }
-
-  /**
-   * Whether this replica's group was recovered without it, and has contacted it since it started.
-   * False again once it has the recovered state. Does not block.
-   */
-  public boolean hasMetSuccessor() {
-    return loop.features().recovery.hasMetSuccessorOf(loop.membership().founding());
-  }
-
-  /** See {@link RaftHost#isReachable}. */
-  public boolean isReachable(long member) {
-    return host.isReachable(member);
-  }
+  public abstract Optional<String> snapshotProgress();
 
   /**
    * The entry at which this replica is halted; normally empty. A typed state machine that throws
@@ -1152,29 +455,7 @@ public final class RaftNode<R> implements AutoCloseable {
    * refused with {@code STOPPED}, but it still takes part in Raft. Restart it with corrected code,
    * or call {@link #skipEntry}. Does not block.
    */
-  public Optional<HaltedEntry> haltedEntry() {
-    Suspension.Halt halt = loop.isOut() ? null : loop.health().suspension().halt();
-    return Optional.ofNullable(halt).map(Suspension.Halt::entry);
-  }
-
-  /**
-   * Whether the {@linkplain #haltedEntry halt} concerns this replica or its whole group; empty if
-   * the replica is not halted. It asks its peers once per election timeout. Does not block.
-   */
-  public Optional<HaltedEntry.Scope> haltScope() {
-    Suspension suspension = loop.health().suspension();
-    return Optional.ofNullable(loop.isOut() ? null : suspension.halt()).map(suspension::scopeOf);
-  }
-
-  /**
-   * Whether this replica is reopening its database after a {@link
-   * dev.balsa.raft.spi.TransientStorageException}, or replaying the log after that or after a skip.
-   * It is {@code RUNNING} meanwhile, and refuses proposals and reads with {@code RESTORING}.
-   */
-  public boolean isReopening() {
-    ReplicaCondition now = condition();
-    return now.has(Limit.REOPENING) && !now.has(Limit.DISCARDED) && !loop.isOut();
-  }
+  public abstract Optional<HaltedEntry> haltedEntry();
 
   /**
    * Skips the entry at which this replica is {@linkplain #haltedEntry halted}, on all members and
@@ -1191,29 +472,13 @@ public final class RaftNode<R> implements AutoCloseable {
    *     has applied the entry, its state is replaced, and answers that it gave may be
    *     contradicted</b>
    */
-  public CompletableFuture<Void> skipEntry(long index, Set<Long> withoutMembers) {
-    Set<Long> without = Set.copyOf(withoutMembers);
-    HostFuture<Void> future = newFuture();
-    if (loop.isOut() || loop.health().isClosing()) {
-      return refuse(future, new Refusal(Refusal.Reason.STOPPED, leader()));
-    }
-    if (loop.features().skips == null) {
-      String why = "only a typed state machine can skip an entry";
-      return refuse(future, new Refusal(Refusal.Reason.INVALID_CHANGE, leader(), why));
-    }
-    loop.features().skips.skip(index, without, future);
-    return future;
-  }
+  public abstract CompletableFuture<Void> skipEntry(long index, Set<Long> withoutMembers);
 
   /** Whether the node takes part. */
-  public NodeState state() {
-    return loop.state();
-  }
+  public abstract NodeState state();
 
   /** What the host of this node has done so far. */
-  public HostMetrics metrics() {
-    return host.metrics();
-  }
+  public abstract HostMetrics metrics();
 
   /**
    * Completes when the node has stopped: normally after {@link #close}, exceptionally with the
@@ -1225,12 +490,9 @@ public final class RaftNode<R> implements AutoCloseable {
    * skipped; {@link NodeListener#onGroupFailed} reports that.
    *
    * <p>What hangs on it may block, close the node, or end the process. That of a node of a {@link
-   * RaftHost} is completed by the apply worker, like all others; {@link HostThreads#relay} helps.
+   * RaftHost} is completed by the apply worker, like all others.
    */
-  public CompletableFuture<Void> terminated() {
-    CompletableFuture<Void> ended = loop.health().terminated();
-    return (ended.isDone() ? ended : toldEnd).copy();
-  }
+  public abstract CompletableFuture<Void> terminated();
 
   /**
    * Stops this group and keeps its data, while the other groups of its host go on; see {@link
@@ -1240,9 +502,7 @@ public final class RaftNode<R> implements AutoCloseable {
    *
    * @return completes when the state machine is no longer used
    */
-  public CompletableFuture<Void> stopGroup() {
-    return host.stop(loop);
-  }
+  public abstract CompletableFuture<Void> stopGroup();
 
   /**
    * Hands leadership over if it leads, within an election timeout, then stops everything: further
@@ -1254,13 +514,7 @@ public final class RaftNode<R> implements AutoCloseable {
    * timeout plus 10 seconds, and after an election timeout plus one minute in any case.
    */
   @Override
-  public void close() {
-    if (threads == null) {
-      host.shutdown();
-    } else {
-      threads.close();
-    }
-  }
+  public abstract void close();
 
   /**
    * As {@link #close()}, with a time limit of the caller's. If the state machine, a callback or the
@@ -1273,11 +527,5 @@ public final class RaftNode<R> implements AutoCloseable {
    * @return whether the node has stopped and no longer uses the state machine; false also if this
    *     call did not wait
    */
-  public boolean close(Duration timeout) {
-    if (threads == null) {
-      host.shutdown();
-      return false;
-    }
-    return threads.close(timeout);
-  }
+  public abstract boolean close(Duration timeout);
 }

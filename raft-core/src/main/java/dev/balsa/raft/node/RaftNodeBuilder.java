@@ -7,10 +7,12 @@ import dev.balsa.raft.backup.BackupPart;
 import dev.balsa.raft.backup.RestoreOptions;
 import dev.balsa.raft.backup.RestoreResult;
 import dev.balsa.raft.node.host.GroupStart;
+import dev.balsa.raft.node.impl.RunningHost;
+import dev.balsa.raft.node.impl.RunningNode;
+import dev.balsa.raft.node.machine.HostedMachine;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.LogDirectory;
 import dev.balsa.raft.spi.LogEngine;
-import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.spi.Transport;
 import java.io.IOException;
@@ -166,7 +168,7 @@ public final class RaftNodeBuilder<R> {
   public RestoreResult restore(Backup backup, RestoreOptions options) throws IOException {
     BackupPart part = backup.part(group);
     if (stateMachine != null) {
-      int supported = stateMachine.machineControl().map(MachineControl::supportedVersion).orElse(1);
+      int supported = HostedMachine.find(stateMachine).map(HostedMachine::supportedVersion).orElse(1);
       if (part.applicationVersion() > supported) {
         throw new BackupException(
             BackupException.Reason.TOO_NEW,
@@ -271,9 +273,9 @@ public final class RaftNodeBuilder<R> {
           GroupStart.Origin origin = launch.origin();
           launch.unadded = null;
           RaftNode<R> node =
-              host.add(
+              RunningHost.of(host).add(
                   group, stateMachine, hasState ? GroupStart.fromState(origin, source) : origin);
-          return node.on(launch.run(host));
+          return RunningNode.of(node).on(launch.run(host));
         });
   }
 

@@ -122,6 +122,19 @@ public final class ReplicaCondition {
     return ALL[holds ? bits | bit(limit) : bits & ~bit(limit)];
   }
 
+  /** Whether the replica waits for another member's state, and serves no reads until it has it. */
+  public boolean isRestoring() {
+    return has(Limit.RESTORING) || has(Limit.DISCARDED);
+  }
+
+  /**
+   * Whether a running replica is reopening its database after a transient failure, or replaying the
+   * log after that or after a skip.
+   */
+  public boolean isReopening() {
+    return has(Limit.REOPENING) && !has(Limit.DISCARDED) && !has(Limit.FAILED) && !has(Limit.STOPPED);
+  }
+
   /** Whether no limit refuses or delays this use. */
   public boolean permits(Use use) {
     return first(use, NO) == null && first(use, WAITS) == null;

@@ -10,6 +10,7 @@ import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.ReplicaCondition.Limit;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.spi.ExponentialBackoff;
 import java.time.Duration;
 import java.util.List;
@@ -197,13 +198,13 @@ final class Call<R, T extends @Nullable Object> {
       return;
     }
     if (deadline == null || deadline.isCompletedExceptionally()) {
-      deadline = node.afterForRetry(retryTime.minusMillis(waitedMillis));
+      deadline = RunningNode.of(node).afterForRetry(retryTime.minusMillis(waitedMillis));
     }
     long pauseMillis =
         ExponentialBackoff.delay(FIRST_BACKOFF_MILLIS, MAX_BACKOFF_MILLIS, retries++);
     waitedMillis += pauseMillis;
     then(
-        node.afterForRetry(Duration.ofMillis(pauseMillis)),
+        RunningNode.of(node).afterForRetry(Duration.ofMillis(pauseMillis)),
         (none, timerFailure) -> {
           if (result.isDone()) {
             cancelDeadline(); // the caller has cancelled
@@ -220,7 +221,7 @@ final class Call<R, T extends @Nullable Object> {
     // A stall sends only new calls away. An open one may have just waited for its end.
     boolean isOpen = wasAccepted || retries > 0;
     // The halt first: it may end between the two calls.
-    return node.haltScope().filter(scope -> scope != HaltedEntry.Scope.REPLICA).isPresent()
+    return RunningNode.of(node).haltScope().filter(scope -> scope != HaltedEntry.Scope.REPLICA).isPresent()
         || (isOpen ? node.state() == NodeState.RUNNING : takesCalls(node));
   }
 

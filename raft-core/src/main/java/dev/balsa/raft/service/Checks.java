@@ -6,11 +6,12 @@ import static dev.balsa.raft.model.GatedFeature.SNAPSHOT_HASH_WITHOUT_SESSIONS;
 
 import dev.balsa.raft.digest.CanonicalRows;
 import dev.balsa.raft.digest.Sha256;
+import dev.balsa.raft.node.machine.Findings;
+import dev.balsa.raft.service.control.CheckControl;
 import dev.balsa.raft.service.replay.ExpectedEffects;
 import dev.balsa.raft.service.snapshot.BindingState;
 import dev.balsa.raft.service.snapshot.SnapshotMode;
 import dev.balsa.raft.service.snapshot.StateScope;
-import dev.balsa.raft.spi.CheckControl;
 import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.StateMachine.Snapshot;
 import java.io.IOException;

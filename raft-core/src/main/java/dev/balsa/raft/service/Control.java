@@ -1,20 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import java.util.function.Consumer;
+import dev.balsa.raft.model.RecoveredLog;
+import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.machine.Findings;
+import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.service.check.CleanStopHash;
+import dev.balsa.raft.service.parts.StartChecks;
+import dev.balsa.raft.service.parts.TypedFeatures;
+import dev.balsa.raft.node.loop.TypedParts;
 import dev.balsa.raft.backup.replay.ReplaySupervisor;
 import dev.balsa.raft.model.GatedFeature;
+import dev.balsa.raft.node.machine.Transactions;
 import dev.balsa.raft.release.ReleaseId;
 import dev.balsa.raft.release.WrongBuildException;
+import dev.balsa.raft.service.control.CheckControl;
+import dev.balsa.raft.service.control.MachineFacts;
+import dev.balsa.raft.service.control.MigrationControl;
+import dev.balsa.raft.service.control.SettingsControl;
+import dev.balsa.raft.service.control.SkipControl;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.service.release.BuildHash;
 import dev.balsa.raft.service.release.KeptRelease;
 import dev.balsa.raft.service.release.Release;
 import dev.balsa.raft.service.release.ReleaseTraits;
 import dev.balsa.raft.service.shape.Shapes;
-import dev.balsa.raft.spi.CheckControl;
-import dev.balsa.raft.spi.EntrySkipper;
-import dev.balsa.raft.spi.MachineControl;
-import dev.balsa.raft.spi.MachineFacts;
-import dev.balsa.raft.spi.MigrationControl;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.spi.UnsupportedVersionException;
 import java.io.IOException;
@@ -34,11 +45,11 @@ import org.slf4j.LoggerFactory;
  * A typed machine's replicated time and application version, which share one session row, and its
  * settings.
  *
- * <p><b>Threads.</b> The one that applies commands; the methods of {@link MachineControl} are for
+ * <p><b>Threads.</b> The one that applies commands; the methods of {@link TypedControl} are for
  * any.
  */
 @NullMarked
-final class Control implements MachineControl, ReplaySupervisor.Subject, SessionLimits.Source {
+final class Control implements TypedControl, TypedParts.Source, ReplaySupervisor.Subject, SessionLimits.Source {
   private static final Logger LOG = LoggerFactory.getLogger(TypedMachine.class);
 
   /** Below what the longest tick leaves of a table that has filled evenly: seven eighths. */
@@ -179,8 +190,8 @@ final class Control implements MachineControl, ReplaySupervisor.Subject, Session
   }
 
   @Override
-  public Optional<Settings> settingsControl() {
-    return Optional.of(settings);
+  public SettingsControl settingsControl() {
+    return settings;
   }
 
   void apply(Operation.Version entry) throws IOException {
@@ -557,8 +568,8 @@ final class Control implements MachineControl, ReplaySupervisor.Subject, Session
   }
 
   @Override
-  public Optional<MigrationControl> migrationControl() {
-    return Optional.of(migrations);
+  public MigrationControl migrationControl() {
+    return migrations;
   }
 
   @Override
@@ -616,13 +627,13 @@ final class Control implements MachineControl, ReplaySupervisor.Subject, Session
   }
 
   @Override
-  public Optional<CheckControl> checks() {
-    return Optional.of(machine.checks);
+  public CheckControl checks() {
+    return machine.checks;
   }
 
   @Override
-  public Optional<EntrySkipper> skipper() {
-    return Optional.of(machine.skips);
+  public SkipControl skipper() {
+    return machine.skips;
   }
 
   @Override
@@ -653,5 +664,59 @@ final class Control implements MachineControl, ReplaySupervisor.Subject, Session
     } catch (IOException | RuntimeException unknown) {
       return false;
     }
+  }
+
+  @Override
+  public TypedParts attach(TypedParts.Wiring group) {
+    return new TypedFeatures(this, group);
+  }
+
+  @Override
+  public void checkStart(HostContext context, long group, long applied, RecoveredLog log) throws IOException {
+    StartChecks.requireFittingShapes(context, group, this, applied, log);
+    StartChecks.requireWorkingMigrations(group, this, log);
+  }
+
+  @Override
+  public void onImport() {
+    settings.onImport();
+  }
+
+  @Override
+  public Consumer<Status> compareWithLastBuild(HostContext context, long group, long founding, long applied) {
+    long build = buildHash();
+    return build == 0
+        ? last -> {}
+        : new CleanStopHash(context, group, founding, build, machine.checks, applied)::onStop;
+  }
+
+  @Override
+  public boolean isComparingWithLastBuild() {
+    return machine.checks.isExpecting();
+  }
+
+  @Override
+  public void enforceFacts(String accepted, Consumer<String> onRefusal) {
+    facts().ifPresent(facts -> facts.enforce(accepted, onRefusal));
+  }
+
+  @Override
+  public boolean hasFacts(long lastIndex) {
+    return facts().orElseThrow().state(lastIndex) != MachineFacts.State.MISSING;
+  }
+
+  @Override
+  public boolean lacksFeatureLevel(int level) {
+    return settings.lacksFeatureLevel(level);
+  }
+
+  @Override
+  public boolean isMigration(byte[] command) {
+    return migrations.isMigration(command);
+  }
+
+  @Override
+  public Findings findings() {
+    return machine.checks.findings();
   }
 }

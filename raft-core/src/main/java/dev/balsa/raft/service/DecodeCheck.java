@@ -4,6 +4,7 @@ package dev.balsa.raft.service;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.RejectedException.Reason;
 import dev.balsa.raft.service.TypedClient.Encoded;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.service.shape.Shape;
 import java.io.IOException;
 import java.util.Arrays;
@@ -23,7 +24,7 @@ final class DecodeCheck {
 
   /** The command codec of the node's machine; null if it is {@code codec}, or is not known. */
   static @Nullable Codec<?> otherCodecOf(RaftNode<?> node, Codec<?> codec) {
-    return node.machineControl().orElse(null) instanceof Control control
+    return TypedControl.find(node).orElse(null) instanceof Control control
             && !DerivedCodecs.isSame(control.commands(), codec)
         ? control.commands()
         : null;
@@ -40,7 +41,7 @@ final class DecodeCheck {
         Codec<?> machine = otherCodecOf(node, encoded.codec());
         // Before the raise, the copy of the previous release must decode it too.
         int needed =
-            node.machineControl().orElse(null) instanceof Control control
+            TypedControl.find(node).orElse(null) instanceof Control control
                 ? control.versionNeededFor(encoded.payload())
                 : 1;
         Call.Attempt<R> gated = ShapeGate.guard(attempt, null, encoded.command(), needed);

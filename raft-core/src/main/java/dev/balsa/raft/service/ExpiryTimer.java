@@ -2,7 +2,8 @@
 package dev.balsa.raft.service;
 
 import dev.balsa.raft.node.RaftNode;
-import dev.balsa.raft.spi.MachineControl.CheckedEntry;
+import dev.balsa.raft.node.impl.RunningNode;
+import dev.balsa.raft.node.machine.CheckedEntry;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -59,7 +60,7 @@ final class ExpiryTimer {
 
     /** The highest time that a tick may state by now. */
     long reached(RaftNode<?> node) {
-      long elapsed = TimeUnit.NANOSECONDS.toMillis(node.clock().nanoTime() - startNanos);
+      long elapsed = TimeUnit.NANOSECONDS.toMillis(RunningNode.of(node).clock().nanoTime() - startNanos);
       return from + Math.min(millis, elapsed);
     }
 
@@ -124,13 +125,13 @@ final class ExpiryTimer {
       }
       if (interval == null || !interval.canAdvance(clock, node)) {
         long millis = Math.min(intervalMillis, clock.maxTickMillis());
-        interval = new Interval(clock.nowMillis(), millis, node.clock().nanoTime());
+        interval = new Interval(clock.nowMillis(), millis, RunningNode.of(node).clock().nanoTime());
       }
       long wanted = clock.wantsTick() ? clock.nowMillis() + 1 : clock.stopMillis();
       // Without a leader, short ticks would fail in a busy loop. They resume with the next result.
       long due = hasFailed ? interval.end() : Math.min(interval.end(), wanted);
       planned = hasFailed ? null : clock;
-      started = node.afterInternal(Duration.ofMillis(due - interval.reached(node)));
+      started = RunningNode.of(node).afterInternal(Duration.ofMillis(due - interval.reached(node)));
       replaced = delay;
       delay = started;
     }
@@ -166,7 +167,7 @@ final class ExpiryTimer {
       return;
     }
     var _ =
-        node.afterInternal(Duration.ofMillis(awaited.millis))
+        RunningNode.of(node).afterInternal(Duration.ofMillis(awaited.millis))
             .whenComplete(
                 (none, failure) -> {
                   if (failure == null) {
@@ -183,7 +184,7 @@ final class ExpiryTimer {
     CompletableFuture<?> outcome =
         tick == null
             ? CompletableFuture.completedFuture(null)
-            : node.proposeChecked(CheckedEntry.of(Operation.CODEC.encode(tick)));
+            : RunningNode.of(node).proposeChecked(CheckedEntry.of(Operation.CODEC.encode(tick)));
     var _ =
         outcome.whenComplete(
             (applied, failure) -> {

@@ -2,6 +2,7 @@
 package dev.balsa.raft.service;
 
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.control.TypedControl;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
@@ -35,7 +36,7 @@ public record GroupSettings(
 
   /** The settings as applied on this member; {@link #NONE} if its machine is not typed. */
   public static GroupSettings of(RaftNode<?> member) {
-    return member.machineControl().orElse(null) instanceof Control control
+    return TypedControl.find(member).orElse(null) instanceof Control control
         ? control.settings.current()
         : NONE;
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import dev.balsa.raft.spi.MachineControl.Share;
+import dev.balsa.raft.service.control.TypedControl.Share;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;

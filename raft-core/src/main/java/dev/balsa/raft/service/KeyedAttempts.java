@@ -4,7 +4,8 @@ package dev.balsa.raft.service;
 import dev.balsa.raft.load.Origin;
 import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.RaftNode;
-import dev.balsa.raft.spi.MachineControl.CheckedEntry;
+import dev.balsa.raft.node.impl.RunningNode;
+import dev.balsa.raft.node.machine.CheckedEntry;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
@@ -39,7 +40,7 @@ final class KeyedAttempts<R> implements Call.Attempt<R> {
     this.command = command;
     this.owner = owner;
     this.origin = origin;
-    this.clock = first.clock();
+    this.clock = RunningNode.of(first).clock();
     this.startNanos = clock.nanoTime();
     this.fence = first.status().hardState().commit();
   }
@@ -50,7 +51,7 @@ final class KeyedAttempts<R> implements Call.Attempt<R> {
     if (owner != null) {
       operation = Operation.owned(owner, operation);
     }
-    return origin.propose(node, CheckedEntry.repeatable(Operation.CODEC.encode(operation)));
+    return RunningNode.of(node).proposeChecked(CheckedEntry.repeatable(Operation.CODEC.encode(operation)), origin);
   }
 
   /** The fence also rejects calls on a member that lagged, or that only overlap an expiry. */

@@ -4,12 +4,12 @@ package dev.balsa.raft.service;
 import dev.balsa.raft.health.CallTrace;
 import dev.balsa.raft.health.Calls;
 import dev.balsa.raft.health.ContextCarrier;
-import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.load.Origin;
 import dev.balsa.raft.load.Source;
 import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.node.impl.RunningNode;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
@@ -42,8 +42,8 @@ final class LocalChannel<C, R> implements OrderedSession.Channel<C, Applied<R>>,
     this.forRenewals = Origin.attemptsOf(client, Source.Program.RENEWALS);
     this.session = session;
     this.maxUnacknowledged = maxUnacknowledged;
-    this.clock = opener.clock();
-    this.calls = HealthAccess.callsOf(opener);
+    this.clock = RunningNode.of(opener).clock();
+    this.calls = RunningNode.of(opener).calls();
     this.group = opener.group();
     this.answeredNanos = CompletableFuture.completedFuture(clock.nanoTime());
   }

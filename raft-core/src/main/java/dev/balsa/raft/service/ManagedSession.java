@@ -3,7 +3,6 @@ package dev.balsa.raft.service;
 
 import dev.balsa.raft.health.CallTrace;
 import dev.balsa.raft.health.Calls;
-import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.load.SessionWindow;
 import dev.balsa.raft.load.SessionWindow.Numbered;
 import dev.balsa.raft.load.SessionWindow.Numbers;
@@ -12,7 +11,9 @@ import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.ReplicaCondition.Limit;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.service.RejectedException.Reason;
+import dev.balsa.raft.service.control.TypedControl;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -39,7 +40,7 @@ final class ManagedSession<C, R> {
   /** A call without retries must still get its turn. */
   private static final Duration MIN_WAIT = Duration.ofSeconds(5);
 
-  final RaftNode<Applied<R>> node;
+  final RunningNode<Applied<R>> node;
   private final TypedClient<C, R> client;
 
   private final SessionWindow<Command> window;
@@ -100,7 +101,7 @@ final class ManagedSession<C, R> {
   }
 
   ManagedSession(TypedClient<C, R> client, RaftNode<Applied<R>> node) {
-    this.node = node;
+    this.node = RunningNode.of(node);
     this.client = client;
     this.window = new SessionWindow<>(client.source.isPatient());
     // An import gets a session of its own, so that ordinary calls do not wait for its window.
@@ -114,7 +115,7 @@ final class ManagedSession<C, R> {
   /** The session of a member, which its machine keeps. */
   @SuppressWarnings("unchecked") // each command brings the codec of the client that has sent it
   static <C, R> ManagedSession<C, R> of(RaftNode<Applied<R>> node) {
-    if (node.machineControl().orElse(null) instanceof Control control) {
+    if (TypedControl.find(node).orElse(null) instanceof Control control) {
       return ((TypedMachine<C, R>) control.machine).managedSessionOn(node);
     }
     throw new RejectedException(
@@ -144,7 +145,7 @@ final class ManagedSession<C, R> {
    * Here and not by the client, so that the wait for a turn counts, and the session's calls do not.
    */
   private CompletableFuture<Applied<R>> counted(CompletableFuture<Applied<R>> call) {
-    return HealthAccess.callsOf(node).track(node.group(), Calls.Kind.COMMAND, call);
+    return node.calls().track(node.group(), Calls.Kind.COMMAND, call);
   }
 
   private CompletableFuture<Applied<R>> admit(TypedClient.Encoded<C> encoded, Duration retryTime) {

@@ -7,11 +7,11 @@ import static dev.balsa.raft.model.GatedFeature.RELEASES_HAVE_ALL_JARS;
 import dev.balsa.raft.digest.Sha256;
 import dev.balsa.raft.release.ReleaseId;
 import dev.balsa.raft.release.WrongBuildException;
+import dev.balsa.raft.service.control.MigrationControl;
+import dev.balsa.raft.service.control.SkipControl;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.service.migration.MigrationReview;
 import dev.balsa.raft.service.release.KeptRelease;
-import dev.balsa.raft.spi.EntrySkipper;
-import dev.balsa.raft.spi.MachineControl;
-import dev.balsa.raft.spi.MigrationControl;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -62,7 +62,7 @@ final class Migrations implements MigrationControl {
   private volatile int firstRaiseLimit = Integer.MAX_VALUE;
   private volatile BooleanSupplier isNewShard = () -> false;
   private volatile boolean hasShards;
-  private volatile Supplier<@Nullable Map<Long, MachineControl>> shards = Map::of;
+  private volatile Supplier<@Nullable Map<Long, TypedControl>> shards = Map::of;
   private volatile long failedSqlIndex;
 
   /** The versions whose migrations the group has run. */
@@ -295,7 +295,7 @@ final class Migrations implements MigrationControl {
 
   private void runSql(List<Migration> due, int target, long index) throws Exception {
     // A refusal rolls back, and must not take the earlier commands with it.
-    machine.skips.failedIndex = EntrySkipper.WHOLE_BATCH;
+    machine.skips.failedIndex = SkipControl.WHOLE_BATCH;
     machine.commitUpTo(index - 1);
     machine.skips.failedIndex = index;
     machine.checks.releaseView();
@@ -409,12 +409,12 @@ final class Migrations implements MigrationControl {
   }
 
   @Override
-  public @Nullable Map<Long, MachineControl> shards() {
+  public @Nullable Map<Long, TypedControl> shards() {
     return shards.get();
   }
 
   @Override
-  public void trackShards(Supplier<@Nullable Map<Long, MachineControl>> source) {
+  public void trackShards(Supplier<@Nullable Map<Long, TypedControl>> source) {
     shards = source;
   }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.node.machine.Findings;
 import dev.balsa.raft.service.shape.Shapes;
-import dev.balsa.raft.spi.CheckControl.Findings;
 import dev.balsa.raft.spi.SkipId;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;

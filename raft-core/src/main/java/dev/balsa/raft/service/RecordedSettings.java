@@ -6,9 +6,9 @@ import static dev.balsa.raft.model.GatedFeature.KEYS_IN_DATABASE;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.quorum.Quorum;
 import dev.balsa.raft.release.WrongBuildException;
+import dev.balsa.raft.service.control.SettingsControl;
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shapes;
-import dev.balsa.raft.spi.MachineControl;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Collection;
@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * <p><b>Threads.</b> The one that applies commands changes it; any may read it.
  */
 @NullMarked
-final class RecordedSettings implements MachineControl.Settings, Shapes.Source {
+final class RecordedSettings implements SettingsControl, Shapes.Source {
   private static final Logger LOG = LoggerFactory.getLogger(RecordedSettings.class);
   private static final byte[] ROW = {SessionRows.SETTINGS};
   private static final byte[] LEVEL_ROW = {SessionRows.LEVEL};

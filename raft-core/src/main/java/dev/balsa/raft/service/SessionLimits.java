@@ -2,6 +2,7 @@
 package dev.balsa.raft.service;
 
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.control.TypedControl;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -122,7 +123,7 @@ public final class SessionLimits {
 
   /** The limits as applied on this member; empty if its state machine is not typed. */
   public static Optional<SessionLimits> of(RaftNode<?> member) {
-    return member.machineControl().orElse(null) instanceof Source source
+    return TypedControl.find(member).orElse(null) instanceof Source source
         ? Optional.of(source.appliedLimits())
         : Optional.empty();
   }

@@ -4,10 +4,12 @@ package dev.balsa.raft.service;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.node.impl.RunningNode;
+import dev.balsa.raft.node.machine.CheckedEntry;
 import dev.balsa.raft.service.RejectedException.Reason;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shapes;
-import dev.balsa.raft.spi.MachineControl.CheckedEntry;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.Set;
@@ -58,7 +60,7 @@ final class ShapeGate {
     return new Call.Attempt<>() {
       @Override
       public CompletableFuture<Applied<R>> make(RaftNode<Applied<R>> node) {
-        if (!(node.machineControl().orElse(null) instanceof Control control)
+        if (!(TypedControl.find(node).orElse(null) instanceof Control control)
             || !control.settings.statesCommands()) {
           return attempt.make(node);
         }
@@ -118,7 +120,7 @@ final class ShapeGate {
   }
 
   private static CompletableFuture<Boolean> afterHeldEntries(RaftNode<?> node) {
-    return node.proposeChecked(
+    return RunningNode.of(node).proposeChecked(
             CheckedEntry.repeatable(Operation.CODEC.encode(new Operation.Close(0))))
         .handle(
             (applied, failure) -> {
@@ -213,7 +215,7 @@ final class ShapeGate {
     }
 
     private static CompletableFuture<Boolean> afterFirstRaise(RaftNode<?> node) {
-      return node.machineControl().orElse(null) instanceof Control control
+      return TypedControl.find(node).orElse(null) instanceof Control control
               && control.migrations.awaitsFirstRaise()
           ? afterHeldEntries(node)
           : CompletableFuture.completedFuture(true);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import dev.balsa.raft.spi.EntrySkipper;
-import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.service.control.SkipControl;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.spi.SkipId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
  * a replica without it has applied the entry. The formats are in
  * docs/6-internals/session-format.md.
  *
- * <p><b>Threads.</b> As {@link EntrySkipper}.
+ * <p><b>Threads.</b> As {@link SkipControl}.
  */
 @NullMarked
-final class Skips<R> implements EntrySkipper {
+final class Skips<R> implements SkipControl {
   /** Part of what an entry does, so it must never change. */
   private static final long TIMER_PAUSE_MILLIS = Duration.ofHours(1).toMillis();
 
@@ -89,7 +89,7 @@ final class Skips<R> implements EntrySkipper {
 
   /** When {@code onTime} is due for the machine's next deadline. */
   long postpone(long deadline) {
-    byte[] row = deadline == MachineControl.NO_DEADLINE ? null : table.rows.get(TIMER_ROW);
+    byte[] row = deadline == TypedControl.NO_DEADLINE ? null : table.rows.get(TIMER_ROW);
     return row != null && RowBytes.longAt(row, 0) == deadline
         ? Math.max(deadline, RowBytes.longAt(row, Long.BYTES))
         : deadline;

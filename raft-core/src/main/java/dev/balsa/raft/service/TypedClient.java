@@ -3,7 +3,6 @@ package dev.balsa.raft.service;
 
 import dev.balsa.raft.health.CallTrace;
 import dev.balsa.raft.health.Calls;
-import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.load.Origin;
 import dev.balsa.raft.load.Overload;
 import dev.balsa.raft.load.SessionWindow;
@@ -15,10 +14,11 @@ import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.ReplicaCondition.Limit;
+import dev.balsa.raft.node.impl.RunningNode;
+import dev.balsa.raft.node.machine.CheckedEntry;
 import dev.balsa.raft.service.Call.Route;
 import dev.balsa.raft.service.RejectedException.Reason;
-import dev.balsa.raft.spi.MachineControl;
-import dev.balsa.raft.spi.MachineControl.CheckedEntry;
+import dev.balsa.raft.service.control.TypedControl;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -234,7 +234,7 @@ public final class TypedClient<C, R> {
           byte[] entry = Operation.CODEC.encode(new Operation.Plain(encoded.payload()));
           Origin origin = originOf(encoded, 0);
           return node ->
-              origin.propose(node, new CheckedEntry(entry, false, OptionalLong.of(term)));
+              RunningNode.of(node).proposeChecked(new CheckedEntry(entry, false, OptionalLong.of(term)), origin);
         });
   }
 
@@ -290,7 +290,7 @@ public final class TypedClient<C, R> {
     AtomicReference<NanoClock> clock = new AtomicReference<>();
     return start(
         first -> {
-          clock.set(first.clock());
+          clock.set(RunningNode.of(first).clock());
           return attemptOf(new Operation.Open(), Origin.BYTES);
         },
         retryTime,
@@ -344,7 +344,7 @@ public final class TypedClient<C, R> {
   /** See {@link Operation.RestampingLimits}. Keys leave the heap only at a level that reads it. */
   private static boolean needsExactBound(SessionLimits limits, RaftNode<?> node) {
     return limits.maxBytes >= SessionLimits.DATABASE_MAX_BYTES
-        ? node.machineControl().filter(MachineControl::keepsKeysInDatabase).isPresent()
+        ? TypedControl.find(node).filter(TypedControl::keepsKeysInDatabase).isPresent()
         : limits.hasChosenDefaultBytes()
             && GatedFeature.KEYS_IN_DATABASE.isOn(node.status().membership().featureLevel());
   }
@@ -360,7 +360,7 @@ public final class TypedClient<C, R> {
           Objects.requireNonNull(limits, "the limits are null");
           boolean isExact = needsExactBound(limits, first);
           byte[] entry = Operation.CODEC.encode(new Operation.RestampingLimits(limits, isExact));
-          return node -> node.proposeChecked(CheckedEntry.of(entry));
+          return node -> RunningNode.of(node).proposeChecked(CheckedEntry.of(entry));
         },
         Duration.ZERO,
         Route::current,
@@ -434,7 +434,7 @@ public final class TypedClient<C, R> {
         member()
             .thenCompose(
                 node -> {
-                  CompletableFuture<Void> delay = node.afterInternal(pause);
+                  CompletableFuture<Void> delay = RunningNode.of(node).afterInternal(pause);
                   var unusedEnd = ended.thenRun(() -> delay.cancel(false));
                   return delay;
                 });
@@ -490,7 +490,7 @@ public final class TypedClient<C, R> {
   private Call.Attempt<R> attemptOf(Operation operation, Origin origin) {
     if (operation instanceof Operation.Plain) {
       byte[] entry = Operation.CODEC.encode(operation);
-      return node -> origin.propose(node, CheckedEntry.of(entry));
+      return node -> RunningNode.of(node).proposeChecked(CheckedEntry.of(entry), origin);
     }
     Session.Owner caller = owner;
     // A session's row names the owner that pays for it, so only a bound one must say who calls.
@@ -499,7 +499,7 @@ public final class TypedClient<C, R> {
             ? Operation.owned(caller, operation)
             : operation;
     byte[] entry = Operation.CODEC.encode(sent);
-    return node -> origin.propose(node, CheckedEntry.repeatable(entry));
+    return node -> RunningNode.of(node).proposeChecked(CheckedEntry.repeatable(entry), origin);
   }
 
   private CompletableFuture<Applied<R>> submit(
@@ -547,7 +547,7 @@ public final class TypedClient<C, R> {
 
   /** Begins the trace of a local call, under the current thread's span; null without a tracer. */
   static @Nullable CallTrace maybeTrace(RaftNode<?> node, Encoded<?> command) {
-    return HealthAccess.callsOf(node)
+    return RunningNode.of(node).calls()
         .maybeTrace(node.group(), Calls.Kind.COMMAND, command.command().getClass(), null);
   }
 
@@ -563,7 +563,7 @@ public final class TypedClient<C, R> {
     }
     RaftNode<Applied<R>> first = choice.apply(route);
     CompletableFuture<T> call = startOn(first, request, retryFor, answer);
-    return isCounted ? HealthAccess.callsOf(first).carryContext(call) : call;
+    return isCounted ? RunningNode.of(first).calls().carryContext(call) : call;
   }
 
   private <T extends @Nullable Object> CompletableFuture<T> startOn(
@@ -584,7 +584,7 @@ public final class TypedClient<C, R> {
   private <T extends @Nullable Object> CompletableFuture<T> counted(
       RaftNode<?> node, CompletableFuture<T> call) {
     return isCounted
-        ? HealthAccess.callsOf(node).track(node.group(), Calls.Kind.COMMAND, call)
+        ? RunningNode.of(node).calls().track(node.group(), Calls.Kind.COMMAND, call)
         : call;
   }
 

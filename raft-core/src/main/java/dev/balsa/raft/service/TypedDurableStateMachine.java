@@ -3,6 +3,7 @@ package dev.balsa.raft.service;
 
 import dev.balsa.raft.health.DatabaseNotes;
 import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.node.machine.Transactions;
 import dev.balsa.raft.release.WrongBuildException;
 import dev.balsa.raft.service.release.KeptRelease;
 import dev.balsa.raft.service.release.Overrides;
@@ -10,7 +11,6 @@ import dev.balsa.raft.service.release.Release;
 import dev.balsa.raft.service.snapshot.StateScope;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineContext;
-import dev.balsa.raft.spi.MachineControl;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -313,9 +313,9 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
   }
 
   @Override
-  final Optional<MachineControl.Transactions> transactions() {
+  final Optional<Transactions> transactions() {
     return Optional.of(
-        new MachineControl.Transactions() {
+        new Transactions() {
           @Override
           public void commitAbove(long bytes) {
             maxOpenBytes = bytes;

@@ -4,6 +4,8 @@ package dev.balsa.raft.service;
 import dev.balsa.raft.health.Calls;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningNode;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.spi.Report;
 import java.time.Duration;
 import java.util.Objects;
@@ -64,7 +66,7 @@ public final class TypedGroup<C, R, M extends TypedMachine<C, R>> {
   public static <C, R, M extends TypedMachine<C, R>> TypedGroup<C, R, M> of(
       RaftNode<Applied<R>> node, M machine) {
     // Queries would read a state that no command changes, or that another thread is changing.
-    if (!node.machineControl().equals(machine.machineControl())) {
+    if (!TypedControl.find(node).equals(machine.machineControl())) {
       throw new IllegalArgumentException(
           "group %s does not run this %s on this member; pass the object that the node was started with"
               .formatted(node.group(), machine.getClass().getName()));
@@ -182,7 +184,7 @@ public final class TypedGroup<C, R, M extends TypedMachine<C, R>> {
   /** As {@link #report}, on the state that {@link #readAtLeast} would see. */
   public <T extends @Nullable Object> CompletableFuture<T> reportAtLeast(
       long index, Function<M, Report<T>> query) {
-    return node.reportAtLeast(index, onMachine(query));
+    return RunningNode.of(node).reportAtLeast(index, onMachine(query));
   }
 
   /**

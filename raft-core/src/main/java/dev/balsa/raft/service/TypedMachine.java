@@ -4,13 +4,15 @@ package dev.balsa.raft.service;
 import dev.balsa.raft.backup.replay.ReplaySupervisor;
 import dev.balsa.raft.health.Calls;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.machine.Transactions;
 import dev.balsa.raft.service.RejectedException.Reason;
+import dev.balsa.raft.service.control.SkipControl;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.service.release.KeptRelease;
 import dev.balsa.raft.service.release.Release;
 import dev.balsa.raft.service.replay.ExpectedEffects;
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shapes;
-import dev.balsa.raft.spi.EntrySkipper;
 import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.DataInputStream;
@@ -54,7 +56,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
   /** A batch is being applied, or has failed and left a part of its changes. */
   boolean hasUnfinishedBatch;
 
-  /** See {@link MachineControl#takeAppliedType}. */
+  /** See {@link TypedControl#takeAppliedType}. */
   @Nullable Class<?> appliedType;
 
   /** Null in a running member. */
@@ -120,7 +122,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
         batch.result(i, applied);
       }
       index = batch.lastIndex();
-      skips.failedIndex = EntrySkipper.WHOLE_BATCH;
+      skips.failedIndex = SkipControl.WHOLE_BATCH;
       endBatch(index);
       hasUnfinishedBatch = false;
       skips.failedIndex = 0;
@@ -234,7 +236,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
   /** Not in the constructor, because it calls methods of the subclass. Any thread. */
   void requireFittingCopies() {}
 
-  /** See {@link MachineControl#loadKeptRelease}. */
+  /** See {@link TypedControl#loadKeptRelease}. */
   void loadKeptRelease(@Nullable Path directory) throws IOException {}
 
   /** Encodes as all members do, whatever their code: a result's size counts toward the limits. */
@@ -257,7 +259,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
     endBatch(index);
   }
 
-  Optional<MachineControl.Transactions> transactions() {
+  Optional<Transactions> transactions() {
     return Optional.empty();
   }
 
@@ -282,7 +284,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
         control.apply(time);
       }
       case Operation.Check check -> {
-        skips.failedIndex = EntrySkipper.WHOLE_BATCH; // it may commit the commands before it
+        skips.failedIndex = SkipControl.WHOLE_BATCH; // it may commit the commands before it
         checks.apply(check, index);
       }
       case Operation.Found found -> checks.apply(found, index);
@@ -302,7 +304,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
         Applied<R> applied = table.applyControl(operation, index);
         // A member that catches up can get thousands of ticks in one batch.
         if (table.rows.mustCommitKeys()) {
-          skips.failedIndex = EntrySkipper.WHOLE_BATCH;
+          skips.failedIndex = SkipControl.WHOLE_BATCH;
           commitUpTo(index);
         }
         return applied;

@@ -12,6 +12,7 @@ import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.shard.ShardException.Reason;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import java.time.Duration;
@@ -89,7 +90,7 @@ final class Administration {
             + "/"
             + cluster.node().status().hardState().commit()
             + "/"
-            + cluster.node().clock().nanoTime()
+            + RunningNode.of(cluster.node()).clock().nanoTime()
             + "/"
             + ++calls;
     task.mayHaveEffect = true;

@@ -14,6 +14,7 @@ import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RestoreLayout;
+import dev.balsa.raft.node.impl.RunningNode;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -50,7 +51,7 @@ final class CatalogBackup {
   /** The node's own capture refuses an odd state, unless it was chosen, restored or recovered. */
   private static CompletableFuture<?> requireNotOdd(RaftNode<?> node) {
     return node.oddMembers().contains(node.self().id())
-        ? node.capture().thenAccept(CatalogBackup::discard)
+        ? RunningNode.of(node).capture().thenAccept(CatalogBackup::discard)
         : CompletableFuture.completedFuture(null);
   }
 
@@ -101,7 +102,7 @@ final class CatalogBackup {
             ShardConstants.CATALOG_GROUP,
             cluster.host().clusterId(),
             status.hardState().commit(),
-            Instant.ofEpochMilli(cluster.node().clock().epochMillis()),
+            Instant.ofEpochMilli(RunningNode.of(cluster.node()).clock().epochMillis()),
             status.membership().featureLevel(),
             cluster.node().applicationVersion(),
             status.membership().leaseReads(),

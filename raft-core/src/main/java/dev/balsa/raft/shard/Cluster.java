@@ -10,6 +10,8 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningHost;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.quorum.Quorum;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.TypedClient;
@@ -32,7 +34,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 record Cluster(
-    RaftHost host, Catalog catalog, RaftNode<Applied<Change.Outcome>> node, Dispatcher dispatcher) {
+    RunningHost host, Catalog catalog, RaftNode<Applied<Change.Outcome>> node, Dispatcher dispatcher) {
   long self() {
     return host.self().id();
   }
@@ -268,7 +270,7 @@ record Cluster(
 
   /** Only a leader can change the members while a founder has never started. */
   CompletableFuture<Membership> changeMembers(MembershipChange change) {
-    return node.servingTerm() != 0
+    return RunningNode.of(node).servingTerm() != 0
         ? node.changeMembership(change)
         : node.requestMembershipChange(change);
   }

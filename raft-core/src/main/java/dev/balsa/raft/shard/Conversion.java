@@ -4,6 +4,7 @@ package dev.balsa.raft.shard;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftException;
+import dev.balsa.raft.node.impl.RunningHost;
 import dev.balsa.raft.shard.ShardException.Reason;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import java.util.List;
@@ -102,9 +103,9 @@ final class Conversion implements Dispatcher.Follower {
   }
 
   private CompletableFuture<?> adopt() {
-    return cluster
+    return RunningHost.of(cluster
         .host()
-        .inspect(group, Long.MAX_VALUE)
+        ).inspect(group, Long.MAX_VALUE)
         .thenCompose(
             stored ->
                 adopt(

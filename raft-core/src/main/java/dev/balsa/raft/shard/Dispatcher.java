@@ -6,6 +6,7 @@ import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.ReplicaCondition.Limit;
+import dev.balsa.raft.node.impl.RunningNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -53,7 +54,7 @@ final class Dispatcher {
   }
 
   private final Catalog catalog;
-  private final RaftNode<?> node;
+  private final RunningNode<?> node;
   private final CompletableFuture<Void> terminated;
   private final Queue<Runnable> steps = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean isSignalled = new AtomicBoolean();
@@ -125,7 +126,7 @@ final class Dispatcher {
 
   Dispatcher(Catalog catalog, RaftNode<?> node) {
     this.catalog = catalog;
-    this.node = node;
+    this.node = RunningNode.of(node);
     this.terminated = node.terminated();
     this.changedAt = millis();
     this.pollAt = changedAt;

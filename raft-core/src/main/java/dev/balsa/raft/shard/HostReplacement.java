@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
-import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.placement.Zones;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import java.util.ArrayList;
@@ -65,7 +65,7 @@ final class HostReplacement implements Dispatcher.Follower {
     this.limitMillis = cluster.host().options().replaceAfter().toMillis();
     this.silence = new Silence(cluster);
     this.moves = new MoveWatch(cluster, silence, limitMillis);
-    Runnable remove = HealthAccess.callsOf(cluster.node()).addNotices(() -> notices);
+    Runnable remove = RunningNode.of(cluster.node()).calls().addNotices(() -> notices);
     var _ = cluster.node().terminated().whenComplete((done, failure) -> remove.run());
   }
 
@@ -300,7 +300,7 @@ final class HostReplacement implements Dispatcher.Follower {
     cluster
         .dispatcher()
         .then(
-            cluster.client().proposeAsLeader(cluster.node().servingTerm(), change),
+            cluster.client().proposeAsLeader(RunningNode.of(cluster.node()).servingTerm(), change),
             (applied, failure) -> {
               isProposing = false;
               if (failure == null && applied.value().refusal().isEmpty()) {
@@ -311,7 +311,7 @@ final class HostReplacement implements Dispatcher.Follower {
 
   private void onStep(long host, String step) {
     if (begun.add(host)) {
-      HealthAccess.countReplacement(cluster.node());
+      RunningNode.of(cluster.node()).context().metrics.hostsReplaced.add(1);
       long millis = silence.millisOf(host);
       LOG.warn("host {}: replaces host {}, silent for {} ms", cluster.self(), host, millis);
     }

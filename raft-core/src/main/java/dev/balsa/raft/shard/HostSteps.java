@@ -6,6 +6,7 @@ import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.placement.Zones;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import java.util.Comparator;
@@ -56,7 +57,7 @@ final class HostSteps implements Dispatcher.Follower {
         && members.contains(cluster.self())
         && !members.clientAddress(cluster.self()).equals(Optional.of(clientAddress))) {
       change = change.updateClientAddress(members, cluster.self(), clientAddress);
-    } else if (cluster.node().servingTerm() != 0) {
+    } else if (RunningNode.of(cluster.node()).servingTerm() != 0) {
       change = withRoles(change, members);
     }
     if (!isChanging && !change.steps().isEmpty()) {
@@ -114,7 +115,7 @@ final class HostSteps implements Dispatcher.Follower {
   }
 
   private void maybeStartMove() {
-    if (isStartingMove || cluster.node().servingTerm() == 0) {
+    if (isStartingMove || RunningNode.of(cluster.node()).servingTerm() == 0) {
       return;
     }
     for (long host : catalog.draining) {

@@ -5,6 +5,7 @@ import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningHost;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import java.util.List;
 import java.util.Map;
@@ -79,9 +80,9 @@ record InventorySteps(Cluster cluster, Placement shard, Inventory inventory, Raf
   }
 
   private CompletableFuture<?> check(long host, Leftover leftover) {
-    return cluster
+    return RunningHost.of(cluster
         .host()
-        .inspect(node.group(), leftover.copy().last().index())
+        ).inspect(node.group(), leftover.copy().last().index())
         .thenApply(
             log ->
                 leftover

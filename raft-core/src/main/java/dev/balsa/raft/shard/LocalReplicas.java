@@ -6,14 +6,15 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.HaltedEntry;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeState;
-import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.node.ReplicaCondition.Limit;
+import dev.balsa.raft.node.impl.RunningHost;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import dev.balsa.raft.shard.Shards.Replica;
-import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -57,7 +58,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> {
   final CopyProgress copies;
 
   private final Cluster cluster;
-  private final RaftHost host;
+  private final RunningHost host;
   private final LongFunction<M> machines;
   private final Consumer<Replica<R, M>> onStart;
   private final Map<Long, Replica<R, M>> running = new ConcurrentHashMap<>();
@@ -97,7 +98,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> {
           if (!serving.containsKey(id)
               || isUnconfirmed(replica)
               || replica.node().haltedEntry().isPresent()
-              || replica.node().isRestoring()
+              || replica.node().condition().isRestoring()
               || !withdrawalOf(replica).isEmpty()
               || own.supersedes(recorded)
               // A restored shard can report its members before it has drawn a founding id.
@@ -191,7 +192,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> {
   /** Whether this host's replica would serve, but for a halt of this scope. */
   boolean isHalted(long id, HaltedEntry.Scope scope) {
     Replica<R, M> replica = serving.get(id);
-    return replica != null && replica.node().haltScope().orElse(null) == scope;
+    return replica != null && RunningNode.of(replica.node()).haltScope().orElse(null) == scope;
   }
 
   /** Why this host's replica cannot serve; empty if it can, or is still starting. */
@@ -235,14 +236,14 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> {
   }
 
   /** The running replicas; null while one that has data is starting. For any thread. */
-  @Nullable Map<Long, MachineControl> controls() {
-    Map<Long, MachineControl> controls = new TreeMap<>();
+  @Nullable Map<Long, TypedControl> controls() {
+    Map<Long, TypedControl> controls = new TreeMap<>();
     for (Map.Entry<Long, Placement> shard : cluster.catalog().shards.entrySet()) {
       long id = shard.getKey();
       Placement placement = shard.getValue();
       Replica<R, M> replica = running.get(id);
       if (replica != null && placement.hosts().contains(cluster.self())) {
-        controls.put(id, replica.node().machineControl().orElseThrow());
+        controls.put(id, TypedControl.find(replica.node()).orElseThrow());
       } else if (placement.phase() == Phase.READY
           && placement.replicas().contains(cluster.self())
           && failures.failedStart(id) == null) {

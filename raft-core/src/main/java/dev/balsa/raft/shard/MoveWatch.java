@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
-import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import java.util.Map;
 import java.util.TreeMap;
@@ -48,7 +48,7 @@ final class MoveWatch {
   }
 
   void update(long elapsedMillis) {
-    long serving = cluster.node().servingTerm();
+    long serving = RunningNode.of(cluster.node()).servingTerm();
     watches.keySet().retainAll(catalog.moving);
     positions.keySet().retainAll(catalog.moving);
     boolean mayReport =
@@ -74,7 +74,7 @@ final class MoveWatch {
   }
 
   private void maybeReportProgress(Placement shard, RaftNode<?> node) {
-    Long position = node.status().appliedIndex() + HealthAccess.snapshotAdvancesOf(node);
+    Long position = node.status().appliedIndex() + RunningNode.of(node).snapshotAdvances();
     if (!position.equals(positions.put(node.group(), position))) {
       var _ =
           cluster.report(

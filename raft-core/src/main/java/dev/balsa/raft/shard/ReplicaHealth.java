@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
+import dev.balsa.raft.node.impl.RunningHost;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,9 +25,9 @@ record ReplicaHealth(Cluster cluster, long group, Map<Long, String> unhealthy) {
   private static final long RETRY_MILLIS = 250;
 
   static CompletableFuture<ReplicaHealth> of(Cluster cluster, long group, Set<Long> hosts) {
-    return cluster
+    return RunningHost.of(cluster
         .host()
-        .unhealthyReplicas(group, hosts)
+        ).unhealthyReplicas(group, hosts)
         .thenApply(found -> new ReplicaHealth(cluster, group, found));
   }
 

@@ -4,6 +4,7 @@ package dev.balsa.raft.shard;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.impl.RunningHost;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import dev.balsa.raft.shard.Shards.Replica;
@@ -315,9 +316,9 @@ final class ReplicaReconciler<R, M extends StateMachine<Applied<R>>>
     if (Founding.generationOf(recorded.founding().index()) == 0) {
       return start(id, shard);
     }
-    return cluster
+    return RunningHost.of(cluster
         .host()
-        .inspect(id, Long.MAX_VALUE)
+        ).inspect(id, Long.MAX_VALUE)
         .exceptionally(unreadable -> Optional.empty()) // the start reports why
         .thenComposeAsync(
             log -> {

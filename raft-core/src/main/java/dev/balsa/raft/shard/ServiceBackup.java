@@ -8,6 +8,7 @@ import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.node.RaftException;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.shard.ShardException.Reason;
 import dev.balsa.raft.shard.Shards.PartSource;
 import java.io.IOException;
@@ -119,7 +120,7 @@ record ServiceBackup(Cluster cluster, ReplicaLookup<?, ?> lookup) {
         ? CatalogBackup.capture(cluster)
         : lookup
             .findForBackup(group)
-            .thenCompose(replica -> replica.node().capture())
+            .thenCompose(replica -> RunningNode.of(replica.node()).capture())
             .thenApply(image -> CatalogBackup.withService(cluster, image));
   }
 }

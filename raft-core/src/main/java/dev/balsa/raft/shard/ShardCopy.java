@@ -6,6 +6,7 @@ import dev.balsa.raft.backup.BackupPart;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.OutcomeUnknownException;
+import dev.balsa.raft.node.impl.RunningHost;
 import dev.balsa.raft.shard.ShardException.Reason;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import java.util.List;
@@ -148,9 +149,9 @@ final class ShardCopy {
 
   private CompletableFuture<?> write(Backup backup, long source, Founding founding) {
     requireCurrent(founding);
-    return cluster
+    return RunningHost.of(cluster
         .host()
-        .restoreGroup(id, backup, source, founding)
+        ).restoreGroup(id, backup, source, founding)
         .thenRun(() -> restore.replicas().copies.onAdvanced(id))
         .exceptionally(
             failure -> {

@@ -5,10 +5,11 @@ import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.node.impl.RunningNode;
+import dev.balsa.raft.node.machine.CheckedEntry;
+import dev.balsa.raft.service.control.MigrationControl;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.shard.ShardInfo.Phase;
-import dev.balsa.raft.spi.MachineControl;
-import dev.balsa.raft.spi.MachineControl.CheckedEntry;
-import dev.balsa.raft.spi.MigrationControl;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -29,7 +30,7 @@ final class ShardMigration {
   private final Cluster cluster;
   private final Placement shard;
   private final RaftNode<?> node;
-  private final MachineControl control;
+  private final TypedControl control;
   private final @Nullable MigrationControl migrations;
   private final RaiseRefusals refusals;
 
@@ -37,8 +38,8 @@ final class ShardMigration {
     this.cluster = cluster;
     this.shard = shard;
     this.node = node;
-    this.control = node.machineControl().orElseThrow();
-    this.migrations = control.migrationControl().orElse(null);
+    this.control = TypedControl.find(node).orElseThrow();
+    this.migrations = control.migrationControl();
     this.refusals = cluster.catalog().refusals;
   }
 
@@ -102,7 +103,7 @@ final class ShardMigration {
     if (isNew(shard)) {
       String mistake = machine.trialFailure(version);
       return mistake == null
-          ? node.proposeChecked(CheckedEntry.of(control.versionEntry(version)))
+          ? RunningNode.of(node).proposeChecked(CheckedEntry.of(control.versionEntry(version)))
           : report(version, RefusedException.MIGRATION_REFUSED, mistake);
     }
     long earlierRefusals = machine.refusals();

@@ -11,6 +11,8 @@ import dev.balsa.raft.backup.RestoreOptions;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.node.OutcomeUnknownException;
+import dev.balsa.raft.node.impl.RunningHost;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import dev.balsa.raft.spi.DurableStateMachine;
 import java.util.List;
@@ -57,9 +59,9 @@ record ShardRestore(
 
   /** The founding of this host's replica, which an earlier attempt may have stopped. */
   CompletableFuture<Founding> storedFounding(long id) {
-    return cluster
+    return RunningHost.of(cluster
         .host()
-        .inspect(id, Long.MAX_VALUE)
+        ).inspect(id, Long.MAX_VALUE)
         .thenApply(found -> found.map(log -> log.membership().founding()).orElse(Founding.NONE))
         .exceptionally(unreadable -> runningFounding(id));
   }
@@ -330,7 +332,7 @@ record ShardRestore(
   }
 
   Founding successor(Configuration recorded, Founding stored, long floor) {
-    long seed = cluster.host().self().incarnation() ^ cluster.node().clock().nanoTime();
+    long seed = cluster.host().self().incarnation() ^ RunningNode.of(cluster.node()).clock().nanoTime();
     // The catalog has no founding for a shard that was lost before its leader could report one.
     Founding old = recorded.founding().isNone() ? new Founding(seed | 1, 1) : recorded.founding();
     // A shard that a restored cluster's backup left out has never reached that cluster's indexes.
@@ -341,9 +343,9 @@ record ShardRestore(
 
   private CompletableFuture<?> copy(long id, Backup backup, Founding founding) {
     requireCurrent(id, founding);
-    return cluster
+    return RunningHost.of(cluster
         .host()
-        .restoreGroup(id, backup, founding)
+        ).restoreGroup(id, backup, founding)
         .exceptionally(
             failure -> {
               boolean isOccupied =

@@ -7,9 +7,11 @@ import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.Members;
-import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.ReplicaCondition;
+import dev.balsa.raft.node.impl.RunningNode;
+import dev.balsa.raft.node.machine.CheckedEntry;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.shard.ShardInfo.Phase;
-import dev.balsa.raft.spi.MachineControl.CheckedEntry;
 import dev.balsa.raft.spi.StateMachine;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class ShardSteps {
   private final Cluster cluster;
   private final Placement shard;
-  private final RaftNode<?> node;
+  private final RunningNode<?> node;
   private final StateMachine<?> machine;
   private final long id;
   private final Inventory inventory;
@@ -40,7 +42,7 @@ final class ShardSteps {
   ShardSteps(Cluster cluster, Placement shard, Shards.Replica<?, ?> replica) {
     this.cluster = cluster;
     this.shard = shard;
-    this.node = replica.node();
+    this.node = RunningNode.of(replica.node());
     this.machine = replica.machine();
     this.id = node.group();
     this.inventory = cluster.catalog().inventory(id);
@@ -59,7 +61,7 @@ final class ShardSteps {
             && own().members().equals(shard.replicas())
             && own().founding().equals(recorded.founding())
             && !shard.lacksPromotion(node.status().membership())
-            && !node.isRestoring()
+            && !node.condition().isRestoring()
             && inventory.pending().isEmpty()
             && !inventory.empty().contains(cluster.self()));
   }
@@ -165,8 +167,8 @@ final class ShardSteps {
     long leader = status.leader();
     // A withdrawn replica may have a database that is newer than its log, and recovery can use it.
     boolean lacksState =
-        node.isRestoring()
-            && !node.isWithdrawn()
+        node.condition().isRestoring()
+            && !node.condition().has(ReplicaCondition.Limit.WITHDRAWN)
             && status.membership().founding().index() <= status.last().index();
     // A replica that has lost only its state can still be elected.
     return (status.last().index() == 0 || lacksState)
@@ -244,7 +246,7 @@ final class ShardSteps {
       return migration.next(version);
     }
     return node.proposeChecked(
-        CheckedEntry.of(machine.machineControl().orElseThrow().versionEntry(version)));
+        CheckedEntry.of(TypedControl.find(machine).orElseThrow().versionEntry(version)));
   }
 
   private CompletableFuture<?> record(Status status) {

@@ -15,14 +15,15 @@ import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftHostBuilder;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RecoveryPlan;
+import dev.balsa.raft.node.impl.RunningHost;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.service.control.MigrationControl;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.service.release.ReleaseFile;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import dev.balsa.raft.spi.DurableStateMachine;
-import dev.balsa.raft.spi.MachineControl;
-import dev.balsa.raft.spi.MigrationControl;
 import dev.balsa.raft.spi.Report;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
@@ -723,11 +724,11 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
       } else {
         node = host.join(CATALOG_GROUP, catalog, founders);
       }
-      Cluster cluster = new Cluster(host, catalog, node, new Dispatcher(catalog, node));
+      Cluster cluster = new Cluster(RunningHost.of(host), catalog, node, new Dispatcher(catalog, node));
       LocalReplicas<R, M> replicas =
           new LocalReplicas<>(cluster, id -> checked(id, machines.apply(id), catalog), onStart);
-      node.machineControl()
-          .flatMap(MachineControl::migrationControl)
+      TypedControl.find(node)
+          .map(TypedControl::migrationControl)
           .orElseThrow()
           .trackShards(replicas::controls);
       ReplicaReconciler<R, M> reconciler = new ReplicaReconciler<>(cluster, replicas);
@@ -748,9 +749,9 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
       try {
         // A kept release that does not fit must fail this start, and not each replica's.
         Path directory =
-            host.options().checkRelease() ? host.machineDirectory().orElse(null) : null;
-        machine.machineControl().ifPresent(control -> control.loadKeptRelease(directory));
-        return machine.machineControl().map(MachineControl::supportedVersion).orElse(1);
+            host.options().checkRelease() ? RunningHost.of(host).machineDirectory().orElse(null) : null;
+        TypedControl.find(machine).ifPresent(control -> control.loadKeptRelease(directory));
+        return TypedControl.find(machine).map(TypedControl::supportedVersion).orElse(1);
       } finally {
         if (machine instanceof DurableStateMachine<?> unopened) {
           unopened.close();
@@ -780,8 +781,7 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
     private M checked(long id, M machine, Catalog catalog) {
       int stated = catalog.supportedVersion();
       int supported =
-          machine
-              .machineControl()
+          TypedControl.find(machine)
               .orElseThrow(
                   () ->
                       new IllegalArgumentException(
@@ -789,12 +789,11 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
                               + " must be a typed state machine, or forward machineControl() to one"))
               .supportedVersion();
       boolean needsRaise =
-          machine
-                  .machineControl()
-                  .flatMap(MachineControl::migrationControl)
+          TypedControl.find(machine)
+                  .map(TypedControl::migrationControl)
                   .filter(MigrationControl::needsFirstRaise)
                   .isPresent()
-              || machine.machineControl().orElseThrow().runsPreviousRelease();
+              || TypedControl.find(machine).orElseThrow().runsPreviousRelease();
       // With a lower version on the builder, no raise could ever reach the machine's own code.
       if (supported < stated || (supported > stated && needsRaise)) {
         throw new IllegalArgumentException(
@@ -802,10 +801,9 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
                 .formatted(stated, machine.getClass().getName(), supported));
       }
       MigrationControl ofCatalog =
-          catalog.machineControl().flatMap(MachineControl::migrationControl).orElseThrow();
-      machine
-          .machineControl()
-          .flatMap(MachineControl::migrationControl)
+          TypedControl.find(catalog).map(TypedControl::migrationControl).orElseThrow();
+      TypedControl.find(machine)
+          .map(TypedControl::migrationControl)
           .ifPresent(
               migrations -> {
                 migrations.runAsShardOf(ofCatalog);

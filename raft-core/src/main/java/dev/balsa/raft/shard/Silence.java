@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
+import dev.balsa.raft.node.impl.RunningNode;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +40,7 @@ final class Silence {
     long elapsed =
         cluster.node().status().leader() == 0 ? 0 : Math.min(now - polledAt, MAX_GAP_MILLIS);
     polledAt = now;
-    long serving = cluster.node().servingTerm();
+    long serving = RunningNode.of(cluster.node()).servingTerm();
     ledMillis = serving != 0 && serving == term ? ledMillis + elapsed : 0;
     term = serving;
     List<Long> hosts = cluster.hostIds();

@@ -4,9 +4,9 @@ package dev.balsa.raft.diagnosis;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.diagnosis.Step.Action;
-import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.node.impl.RunningNode;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -159,7 +159,7 @@ class OneGroupAdviceTest {
     site = new OneGroupSite(1);
     addLearner(2);
     var _ =
-        HealthAccess.callsOf(site.cluster.member(2).node())
+        RunningNode.of(site.cluster.member(2).node()).calls()
             .addNotices(() -> List.of("commands wait for the state machine"));
     assertThat(site.only(ProblemKind.TOO_FEW_REPLICAS).next())
         .hasToString("balsa-admin promote 2 --group 1");

@@ -8,6 +8,7 @@ import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.Tally;
 import dev.balsa.raft.node.TestMember;
+import dev.balsa.raft.node.impl.RunningNode;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -90,7 +91,7 @@ class OneGroupHistoriesTest {
         .map(Step::action)
         .containsExactly(Action.REINSTATE_LOGS, Action.REPLACE, Action.REPLACE);
     assertThat(site.cluster.member(2).machine().commands()).isEqualTo(old);
-    assertThat(site.cluster.member(2).node().problems()).contains("two-histories");
+    assertThat(RunningNode.of(site.cluster.member(2).node()).problems()).contains("two-histories");
     assertThat(site.cluster.member(2).disk.snapshots().keptIntact()).hasSize(1);
 
     int before = site.acknowledged.size();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.balsa.raft.diagnosis.Step.Action;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.node.impl.RunningHost;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -31,7 +32,7 @@ class SpareZoneAdviceTest {
     site.kill(3);
     // This transport notices a stopped peer only when it sends, which an idle follower does not.
     for (var member : site.running()) {
-      var _ = member.host.unhealthyReplicas(1, Set.of(3L));
+      var _ = RunningHost.of(member.host).unhealthyReplicas(1, Set.of(3L));
     }
     site.cluster.tick(70);
     List<HostReport> reports =

@@ -23,7 +23,7 @@ class ApiListTest {
   /** Released with {@code @hidden}, so they must stay public. Add nothing here. */
   private static final List<String> RELEASED_HIDDEN =
       List.of(
-          "dev.balsa.raft.node.OfflineReplay",
+          "dev.balsa.raft.service.rewind.OfflineReplay",
           "dev.balsa.raft.node.RaftNode#afterForRetry",
           "dev.balsa.raft.node.RaftNode#afterInternal",
           "dev.balsa.raft.node.RaftNode#problems",
@@ -33,12 +33,12 @@ class ApiListTest {
           "dev.balsa.raft.service.Migration#source",
           "dev.balsa.raft.service.Migration#withSource",
           "dev.balsa.raft.service.TypedClient#forPort",
-          "dev.balsa.raft.spi.CheckControl",
+          "dev.balsa.raft.service.control.CheckControl",
           "dev.balsa.raft.spi.DataFiles",
-          "dev.balsa.raft.spi.EntrySkipper",
+          "dev.balsa.raft.node.machine.EntrySkipper",
           "dev.balsa.raft.spi.ExponentialBackoff",
           "dev.balsa.raft.spi.MachineControl",
-          "dev.balsa.raft.spi.MigrationControl",
+          "dev.balsa.raft.service.control.MigrationControl",
           "dev.balsa.raft.spi.Quantities",
           "dev.balsa.raft.spi.TemporaryDirectory",
           "dev.balsa.raft.spi.dns.HostNames",

@@ -6,6 +6,7 @@ import static dev.balsa.raft.node.Tally.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.model.Refusal.Reason;
+import dev.balsa.raft.node.impl.RunningHost;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,7 +80,7 @@ class AfterTest {
     member.held.add("apply");
     CompletableFuture<Void> due = node.after(Duration.ZERO);
     cluster.tick(1);
-    member.host.abort(new IllegalStateException("stuck"), Runnable::run);
+    RunningHost.of(member.host).abort(new IllegalStateException("stuck"), Runnable::run);
     assertThat(refusalOf(due)).isEqualTo(Reason.STOPPED);
   }
 }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.raft.node.ReplicaCondition.Use;
+import dev.balsa.raft.node.impl.RunningNode;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -74,7 +75,7 @@ class ApplyBehindTest {
     var read = node.readIndex();
     var local = node.readLocally(() -> 1);
     var waiting = node.readWhen(() -> 1, answer -> false, Duration.ofHours(1));
-    var retry = node.afterForRetry(Duration.ofMillis(1));
+    var retry = RunningNode.of(node).afterForRetry(Duration.ofMillis(1));
     var ofOtherGroup = slow.nodes.get(2L).readLocally(() -> 1);
     writeFor(30);
     assertThat(isBehind(slow)).isTrue();
@@ -123,7 +124,7 @@ class ApplyBehindTest {
       }
       writeFor(1);
       assertThat(cluster.all()).noneMatch(ApplyBehindTest::isBehind);
-      assertThat(tick % 80 != 70 || slow.node().isApplyStalled()).isTrue();
+      assertThat(tick % 80 != 70 || RunningNode.of(slow.node()).isApplyStalled()).isTrue();
     }
   }
 
@@ -144,7 +145,7 @@ class ApplyBehindTest {
     slow.held.add("apply");
     cluster.start(slow.id);
     writeFor(100);
-    assertThat(slow.node().isApplyStalled()).isTrue();
+    assertThat(RunningNode.of(slow.node()).isApplyStalled()).isTrue();
     var read = slow.node().readLocally(() -> 1);
     slow.held.clear();
     cluster.tick(2);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
+import dev.balsa.raft.model.Status;
+import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -77,7 +79,7 @@ class ClientAddressTest {
   @Test
   void everyMemberKnowsTheLeadersAlsoAfterARestart() {
     TestCluster cluster = TestCluster.ofThree();
-    assertThat(cluster.member(1).node().leaderClientAddress()).isEmpty();
+    assertThat(leaderAddress(cluster.member(1).node().status())).isEmpty();
     TestMember leader = cluster.leader();
     cluster.tick(5);
     MembershipChange change =
@@ -88,9 +90,13 @@ class ClientAddressTest {
     cluster.start(follower.id);
     cluster.tick(5);
     assertThat(cluster.all())
-        .allSatisfy(each -> assertThat(each.node().leaderClientAddress()).contains(URL));
+        .allSatisfy(each -> assertThat(leaderAddress(each.node().status())).contains(URL));
     CompletableFuture<Membership> stale = leader.node().changeMembership(change);
     cluster.tickUntilDone(stale);
     assertThat(OutcomeTest.refusal(stale)).isEqualTo(Refusal.Reason.CONFIGURATION_MISMATCH);
+  }
+
+  private static Optional<String> leaderAddress(Status status) {
+    return status.membership().clientAddress(status.leader());
   }
 }

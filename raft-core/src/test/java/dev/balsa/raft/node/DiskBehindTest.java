@@ -6,7 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.raft.node.ReplicaCondition.Use;
-import dev.balsa.raft.spi.MachineControl.CheckedEntry;
+import dev.balsa.raft.node.impl.RunningNode;
+import dev.balsa.raft.node.machine.CheckedEntry;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -75,7 +76,7 @@ class DiskBehindTest {
     TestMember sick = cluster.follower();
     cluster.tick(20);
     sick.held.add("log");
-    var repeatable = sick.node().proposeChecked(CheckedEntry.repeatable(Tally.command("a")));
+    var repeatable = RunningNode.of(sick.node()).proposeChecked(CheckedEntry.repeatable(Tally.command("a")));
     var plain = sick.node().propose(Tally.command("b"));
     cluster.settle();
     var read = sick.node().readIndex();

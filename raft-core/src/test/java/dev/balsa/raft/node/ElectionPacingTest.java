@@ -4,6 +4,7 @@ package dev.balsa.raft.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.message.RequestVote;
+import dev.balsa.raft.node.impl.RunningNode;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -102,14 +103,14 @@ class ElectionPacingTest {
     cluster.crash(3);
     RaftNode<Integer> queued = cluster.member(1).nodes.get(200L);
     cluster.tick(60);
-    assertThat(queued.isElectionOverdue()).isTrue();
-    assertThat(queued.isLeaderless()).isFalse();
+    assertThat(RunningNode.of(queued).isElectionOverdue()).isTrue();
+    assertThat(RunningNode.of(queued).isLeaderless()).isFalse();
 
     var _ = queued.propose(new byte[1]);
     cluster.tick(45);
-    assertThat(queued.isLeaderless()).isFalse();
+    assertThat(RunningNode.of(queued).isLeaderless()).isFalse();
     cluster.tick(10);
-    assertThat(queued.isLeaderless()).isTrue();
+    assertThat(RunningNode.of(queued).isLeaderless()).isTrue();
   }
 
   @Test

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.balsa.raft.contract.Preemption;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.MessageType;
+import dev.balsa.raft.node.impl.RunningHost;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -177,7 +178,7 @@ class HostRaceTest {
     preemption.runToPoint(() -> next.turn("apply"));
 
     // The abort waits for the log worker.
-    Thread aborting = new Thread(() -> next.host.abort(new IOException("stuck"), Runnable::run));
+    Thread aborting = new Thread(() -> RunningHost.of(next.host).abort(new IOException("stuck"), Runnable::run));
     aborting.start();
     while (aborting.isAlive()) {
       next.turn("log");

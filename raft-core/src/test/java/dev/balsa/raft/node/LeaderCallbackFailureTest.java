@@ -5,6 +5,7 @@ import static dev.balsa.raft.node.Tally.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.node.impl.RunningNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -79,7 +80,7 @@ class LeaderCallbackFailureTest {
         .startsWith(0L, 0L, 0L, 2L, 2L, 2L, 4L, 4L, 4L, 8L, 8L, 8L, 16L, 16L, 16L, 32L)
         .endsWith(32L, 32L, 32L);
     assertThat(hasReadyLeader()).isFalse();
-    assertThat(cluster.leader().node().servingTerm()).isEqualTo(first.status().hardState().term());
+    assertThat(RunningNode.of(cluster.leader().node()).servingTerm()).isEqualTo(first.status().hardState().term());
     assertServes(first);
 
     cluster.all().forEach(member -> member.onReady = term -> {});

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.balsa.raft.message.TimeoutNow;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.Refusal.Reason;
+import dev.balsa.raft.node.impl.RunningHost;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
@@ -153,7 +154,7 @@ class LeaderTermTest {
   @Tag("slow")
   void lostFollowsOnceOnAbortWithAStuckApplyWorker() {
     leader.held.add("apply");
-    leader.host.abort(new IllegalStateException("stuck"), Runnable::run);
+    RunningHost.of(leader.host).abort(new IllegalStateException("stuck"), Runnable::run);
     assertReadyThenLost();
     leader.held.clear();
     cluster.tick(2);

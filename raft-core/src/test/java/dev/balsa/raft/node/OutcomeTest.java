@@ -6,7 +6,8 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.RoleType;
-import dev.balsa.raft.spi.MachineControl.CheckedEntry;
+import dev.balsa.raft.node.impl.RunningNode;
+import dev.balsa.raft.node.machine.CheckedEntry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -300,7 +301,7 @@ public class OutcomeTest {
     TestCluster three = TestCluster.ofThree();
     TestMember follower = three.follower();
     three.tick(20);
-    var command = follower.node().proposeChecked(CheckedEntry.repeatable(Tally.command("a")));
+    var command = RunningNode.of(follower.node()).proposeChecked(CheckedEntry.repeatable(Tally.command("a")));
     three.leader().held.add("loop");
     three.tickUntilDone(command);
     assertThat(failure(command)).hasMessageContaining("the leader was replaced before it answered");

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.Refusal.Reason;
+import dev.balsa.raft.node.impl.RunningNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -289,17 +290,17 @@ class ReadWhenTest {
     start();
     cluster.all().forEach(member -> cluster.cutOff(member.id));
     cluster.tick(5);
-    assertThat(leader.node().isLeaderless()).isFalse();
+    assertThat(RunningNode.of(leader.node()).isLeaderless()).isFalse();
     cluster.tickUntil(() -> follower.node().status().leader() == 0);
     cluster.tick(2);
-    assertThat(leader.node().isLeaderless()).isTrue();
+    assertThat(RunningNode.of(leader.node()).isLeaderless()).isTrue();
     cluster.tick(7);
-    assertThat(follower.node().isLeaderless()).isFalse();
+    assertThat(RunningNode.of(follower.node()).isLeaderless()).isFalse();
     cluster.tick(2);
-    assertThat(follower.node().isLeaderless()).isTrue();
+    assertThat(RunningNode.of(follower.node()).isLeaderless()).isTrue();
     cluster.network.healAll();
     write("a");
-    assertThat(cluster.all()).noneMatch(member -> member.node().isLeaderless());
+    assertThat(cluster.all()).noneMatch(member -> RunningNode.of(member.node()).isLeaderless());
   }
 
   @Test

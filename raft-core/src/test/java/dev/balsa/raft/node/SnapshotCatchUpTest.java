@@ -3,10 +3,10 @@ package dev.balsa.raft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.InstallSnapshot;
 import dev.balsa.raft.model.Entry;
+import dev.balsa.raft.node.impl.RunningNode;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -142,9 +142,9 @@ class SnapshotCatchUpTest {
       write(1);
       cluster.tick(10);
     }
-    assertThat(HealthAccess.notesOf(leader.node()).outrunMembers()).containsExactly(behind.id);
+    assertThat(RunningNode.of(leader.node()).notes().outrunMembers()).containsExactly(behind.id);
     catchUp();
-    assertThat(HealthAccess.notesOf(leader.node()).outrunMembers()).isEmpty();
+    assertThat(RunningNode.of(leader.node()).notes().outrunMembers()).isEmpty();
     assertThat(lagging()).isZero();
     assertThat(behind.installed).isEmpty();
   }

@@ -4,12 +4,12 @@ package dev.balsa.raft.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.context.GroupHealth;
+import dev.balsa.raft.node.impl.RunningNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -55,7 +55,7 @@ class SpareSwapTest {
   }
 
   private String outlook() {
-    return HealthAccess.notesOf(cluster.leader().node()).replacement();
+    return RunningNode.of(cluster.leader().node()).notes().replacement();
   }
 
   private void assertServesWith(long... voters) {

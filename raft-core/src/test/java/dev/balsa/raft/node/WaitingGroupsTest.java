@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.health.ApplyProgress;
-import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.message.Replacement;
 import dev.balsa.raft.message.RequestVote;
 import dev.balsa.raft.message.RequestVoteResponse;
@@ -15,6 +14,7 @@ import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.spi.LogEngine;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
@@ -289,14 +289,14 @@ class WaitingGroupsTest {
     Runnable record =
         () -> {
           joiner.node().snapshotProgress().ifPresent(seen::add);
-          advances.add(HealthAccess.snapshotAdvancesOf(joiner.node()));
+          advances.add(RunningNode.of(joiner.node()).snapshotAdvances());
         };
     joiner.transport.afterEachChunk(record);
-    List<ApplyProgress> activity = new ArrayList<>(List.of(HealthAccess.progressOf(joiner.node())));
+    List<ApplyProgress> activity = new ArrayList<>(List.of(RunningNode.of(joiner.node()).applyProgress()));
     joiner.machine().afterRead =
         () -> {
           record.run();
-          activity.add(HealthAccess.progressOf(joiner.node()));
+          activity.add(RunningNode.of(joiner.node()).applyProgress());
         };
     three.crash(leader.id);
     three.tickUntil(() -> joiner.machine().restores > 0);

@@ -13,7 +13,8 @@ import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
-import dev.balsa.raft.spi.MachineControl.CheckedEntry;
+import dev.balsa.raft.node.impl.RunningNode;
+import dev.balsa.raft.node.machine.CheckedEntry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -113,7 +114,7 @@ class AutomaticSkipTest {
     start(true);
     long leader = group.leader();
     propose(-3);
-    while (!node(leader).isReopening()) {
+    while (!node(leader).condition().isReopening()) {
       assertThat(group.step()).isTrue();
     }
 
@@ -131,7 +132,7 @@ class AutomaticSkipTest {
 
     assertHalted();
     assertThat(node(1).haltedEntry().orElseThrow().command()).isEqualTo("-4");
-    assertThat(node(1).haltScope()).contains(HaltedEntry.Scope.GROUP);
+    assertThat(RunningNode.of(node(1)).haltScope()).contains(HaltedEntry.Scope.GROUP);
 
     group.run(Duration.ofSeconds(55));
     assertSkipped(4, 15);
@@ -146,7 +147,7 @@ class AutomaticSkipTest {
 
     assertHalted();
     assertThat(group.failureOf(neighbour)).isInstanceOf(OutcomeUnknownException.class);
-    assertThat(node(down % 3 + 1).haltScope()).contains(HaltedEntry.Scope.GROUP);
+    assertThat(RunningNode.of(node(down % 3 + 1)).haltScope()).contains(HaltedEntry.Scope.GROUP);
 
     group.start(down);
     assertSkipped(1, 15);
@@ -248,7 +249,7 @@ class AutomaticSkipTest {
   @Test
   void undecodableCommandHalts() {
     start(false);
-    var _ = node(group.leader()).proposeChecked(CheckedEntry.of(new byte[0]));
+    var _ = RunningNode.of(node(group.leader())).proposeChecked(CheckedEntry.of(new byte[0]));
     assertHalted();
   }
 

@@ -10,7 +10,8 @@ import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.StateCheck;
-import dev.balsa.raft.spi.CheckControl.Findings;
+import dev.balsa.raft.node.impl.RunningNode;
+import dev.balsa.raft.node.machine.Findings;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -269,7 +270,7 @@ class EarlyCheckTest {
   void withoutABindingStateAScheduledCheckGoesByTheSessions() {
     isBinding = false;
     rewordOnOneMemberUntilTheScheduledCheck();
-    assertThat(group.leaderNode().undecidedMembers()).containsExactly(3L);
+    assertThat(RunningNode.of(group.leaderNode()).undecidedMembers()).containsExactly(3L);
     assertThat(group.leaderNode().oddMembers()).isEmpty();
   }
 

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.service.RejectedException.Reason;
 import dev.balsa.raft.service.Session.Owner;
-import dev.balsa.raft.spi.MachineControl;
-import dev.balsa.raft.spi.MachineControl.Share;
+import dev.balsa.raft.service.control.TypedControl;
+import dev.balsa.raft.service.control.TypedControl.Share;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -143,7 +143,7 @@ class FullTableTest {
   @Test
   void reportsCountOnlyLiveRows() throws IOException {
     expireFourKeysAndFillTheTable(7);
-    MachineControl control = Control.of(log.machine);
+    TypedControl control = Control.of(log.machine);
     assertThat(control.sessionBytes()).isEqualTo(4 * 98);
     assertThat(control.liveSessionBytes()).isZero();
     assertThat(control.isSessionTableFull()).isFalse();

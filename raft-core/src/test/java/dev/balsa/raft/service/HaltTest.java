@@ -18,8 +18,9 @@ import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.TestCluster;
+import dev.balsa.raft.node.impl.RunningNode;
+import dev.balsa.raft.node.machine.CheckedEntry;
 import dev.balsa.raft.spi.CorruptDataException;
-import dev.balsa.raft.spi.MachineControl.CheckedEntry;
 import dev.balsa.raft.spi.SkipId;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -159,9 +160,9 @@ class HaltTest {
         Group.IDS.stream().filter(id -> id != alone).forEach(group::crash);
       }
       group.run(Duration.ofMillis(50));
-      assertThat(node(alone).haltScope()).isNotEqualTo(Optional.of(HaltedEntry.Scope.GROUP));
+      assertThat(RunningNode.of(node(alone)).haltScope()).isNotEqualTo(Optional.of(HaltedEntry.Scope.GROUP));
     }
-    assertThat(node(alone).haltScope()).contains(HaltedEntry.Scope.REPLICA);
+    assertThat(RunningNode.of(node(alone)).haltScope()).contains(HaltedEntry.Scope.REPLICA);
     assertThat(RaftException.from(group.failureOf(node(alone).propose(plain(1)))).isRetryable())
         .isTrue();
   }
@@ -242,7 +243,7 @@ class HaltTest {
     RaftNode<Applied<Long>> leader = node(group.leader());
     byte[] keyed = Operation.CODEC.encode(new Operation.Keyed("key", new byte[] {1, 2, 3}));
     for (byte[] entry : List.of(new byte[0], keyed, keyed, plain(1))) {
-      var _ = leader.proposeChecked(CheckedEntry.of(entry));
+      var _ = RunningNode.of(leader).proposeChecked(CheckedEntry.of(entry));
     }
 
     for (String command : List.of("0 bytes: ", "3 bytes: 010203")) {
@@ -428,7 +429,7 @@ class HaltTest {
     start(false);
     RaftNode<Applied<Long>> leader = node(group.leader());
     var _ =
-        leader.proposeChecked(CheckedEntry.of(Operation.CODEC.encode(new Operation.Version(2))));
+        RunningNode.of(leader).proposeChecked(CheckedEntry.of(Operation.CODEC.encode(new Operation.Version(2))));
 
     assertThat(group.failureOf(leader.terminated()))
         .hasMessageContaining("supports only version 1");

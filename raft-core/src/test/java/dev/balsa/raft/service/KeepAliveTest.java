@@ -6,7 +6,9 @@ import static org.assertj.core.api.InstanceOfAssertFactories.COLLECTION;
 
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.service.RejectedException.Reason;
+import dev.balsa.raft.service.control.TypedControl;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -29,7 +31,7 @@ class KeepAliveTest {
   }
 
   private long openSessions() {
-    return group.nodes.get(group.leader()).machineControl().orElseThrow().openSessions();
+    return TypedControl.find(group.nodes.get(group.leader())).orElseThrow().openSessions();
   }
 
   @ParameterizedTest
@@ -116,10 +118,10 @@ class KeepAliveTest {
     for (var node : group.nodes.values()) {
       for (int i = 0; i < 32; i++) {
         assertThat(node.after(day)).isNotDone();
-        assertThat(node.afterForRetry(day)).isNotDone();
+        assertThat(RunningNode.of(node).afterForRetry(day)).isNotDone();
       }
       assertThat(node.after(day)).isCompletedExceptionally();
-      assertThat(node.afterForRetry(day)).isCompletedExceptionally();
+      assertThat(RunningNode.of(node).afterForRetry(day)).isCompletedExceptionally();
     }
     var plain = group.await(client.openSession()).keepAlive();
     var ordered = group.await(client.openOrderedSession()).keepAlive();
@@ -138,7 +140,7 @@ class KeepAliveTest {
       var _ = isolated.proposeOnce("key" + i, 1L);
     }
     var node = group.nodes.get(1L);
-    assertThat(node.afterForRetry(Duration.ofDays(1))).isCompletedExceptionally();
+    assertThat(RunningNode.of(node).afterForRetry(Duration.ofDays(1))).isCompletedExceptionally();
     assertThat(node.after(Duration.ofDays(1))).isNotDone();
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.load.Origin;
 import dev.balsa.raft.load.Source;
+import dev.balsa.raft.service.control.TypedControl;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,6 +80,6 @@ class LineLifecycleTest {
 
     assertThat(commands).anyMatch(CompletableFuture::isCompletedExceptionally);
     assertThat(closes).noneMatch(CompletableFuture::isCompletedExceptionally);
-    assertThat(slow.handle(leader).node().machineControl().orElseThrow().openSessions()).isZero();
+    assertThat(TypedControl.find(slow.handle(leader).node()).orElseThrow().openSessions()).isZero();
   }
 }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.service.RejectedException.Reason;
-import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.service.control.TypedControl;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +22,7 @@ class ManagedSessionTest {
   private final Group group = new Group(null, id -> new Total.InMemory());
   private final long member = group.follower();
   private final TypedGroup<Long, Long, Total.InMemory> handle = on(member);
-  private final MachineControl table = handle.node().machineControl().orElseThrow();
+  private final TypedControl table = TypedControl.find(handle.node()).orElseThrow();
 
   private TypedGroup<Long, Long, Total.InMemory> on(long id) {
     return TypedGroup.of(group.nodes.get(id), (Total.InMemory) group.machines.get(id));

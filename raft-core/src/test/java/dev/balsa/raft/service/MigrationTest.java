@@ -11,6 +11,7 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.service.Deployment.Release;
 import dev.balsa.raft.service.Deployment.Service;
+import dev.balsa.raft.service.control.TypedControl;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -160,7 +161,7 @@ class MigrationTest {
                       throw new IllegalStateException("a bug");
                     }));
     deploy(SECOND);
-    byte[] delayedCopy = group.nodes.get(1L).machineControl().orElseThrow().versionEntry(2);
+    byte[] delayedCopy = TypedControl.find(group.nodes.get(1L)).orElseThrow().versionEntry(2);
     assertThat(group.failureOf(raise(2))).hasMessageContainingAll("skip that entry", "a bug");
     group.runUntil(() -> !group.onEach(node -> node.haltedEntry().isPresent()).contains(false));
     var halted = group.nodes.get(1L).haltedEntry().orElseThrow();

@@ -12,7 +12,8 @@ import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.StateCheck;
-import dev.balsa.raft.spi.CheckControl.Findings;
+import dev.balsa.raft.node.impl.RunningNode;
+import dev.balsa.raft.node.machine.Findings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -219,7 +220,7 @@ class OddReplicaTest {
     start(isDurable);
     check();
     group.run(Duration.ofSeconds(3));
-    assertThat(group.failureOf(node(1).capture())).hasMessageContaining("back up another");
+    assertThat(group.failureOf(RunningNode.of(node(1)).capture())).hasMessageContaining("back up another");
 
     node(1).chooseState();
     lead(1);
@@ -230,7 +231,7 @@ class OddReplicaTest {
     }
 
     group.assertTotal(999);
-    group.await(node(1).capture()).close();
+    group.await(RunningNode.of(node(1)).capture()).close();
     assertThat(check().verdict()).isEqualTo(StateCheck.Verdict.EQUAL);
   }
 

@@ -160,7 +160,7 @@ class OpenTransactionTest {
   @Test
   void anIdleCommitOnAFullDiskIsReplayed() {
     machine().nextFailure = Fragile.OnDisk.full();
-    group.runUntil(() -> machine().total() == 15 && !node().isReopening());
+    group.runUntil(() -> machine().total() == 15 && !node().condition().isReopening());
     assertThat(machine().nextFailure).isNull();
     group.assertTotal(15);
   }

@@ -9,6 +9,7 @@ import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.service.RejectedException.Reason;
+import dev.balsa.raft.service.control.TypedControl;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -79,7 +80,7 @@ class OrderedSessionTest {
 
   private int openSessions() {
     group.run(Duration.ofSeconds(1));
-    return group.nodes.get(group.leader()).machineControl().orElseThrow().openSessions();
+    return TypedControl.find(group.nodes.get(group.leader())).orElseThrow().openSessions();
   }
 
   @ParameterizedTest

@@ -46,7 +46,7 @@ class QuotedFullDiskTest {
     group.runUntil(() -> machine.reopens > 4 || follower.haltedEntry().isPresent());
     assertThat(follower.haltedEntry()).isEmpty();
     machine.applyFailure = null;
-    group.runUntil(() -> !follower.isReopening());
+    group.runUntil(() -> !follower.condition().isReopening());
     group.assertTotal(6);
   }
 

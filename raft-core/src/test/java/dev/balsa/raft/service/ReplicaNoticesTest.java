@@ -109,7 +109,7 @@ class ReplicaNoticesTest {
       long former = group.leader();
       group.crash(former);
       List.copyOf(group.nodes.values()).forEach(node -> group.await(node.restoreFromLeader()));
-      group.runUntil(() -> group.nodes.values().stream().noneMatch(RaftNode::isRestoring));
+      group.runUntil(() -> group.nodes.values().stream().noneMatch(node -> node.condition().isRestoring()));
       long suspect = group.leader();
 
       assertThat(log.lines("gives up restoreFromLeader()"))
@@ -125,7 +125,7 @@ class ReplicaNoticesTest {
       group.run(Duration.ofSeconds(2));
       group.await(group.nodes.get(suspect).transferLeadership(former));
       group.await(group.nodes.get(suspect).restoreFromLeader());
-      group.runUntil(() -> !group.nodes.get(suspect).isRestoring());
+      group.runUntil(() -> !group.nodes.get(suspect).condition().isRestoring());
       assertThat(notices()).isEmpty();
     }
   }

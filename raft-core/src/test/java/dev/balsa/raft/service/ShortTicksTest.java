@@ -3,6 +3,7 @@ package dev.balsa.raft.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.service.control.TypedControl;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -70,7 +71,7 @@ class ShortTicksTest {
     SessionLimits limits = rows().limits.withMaxBytes(400L * KEY_BYTES * 100 / percent);
     group.await(group.clientOf(1).changeLimits(limits));
     clients.add(group.clientOf(1).onBehalfOf(new Session.Owner(1, percent, false)));
-    var table = group.nodes.get(1L).machineControl().orElseThrow();
+    var table = TypedControl.find(group.nodes.get(1L)).orElseThrow();
     for (int i = 0; i < 1000; i++) {
       step(i % 2);
     }

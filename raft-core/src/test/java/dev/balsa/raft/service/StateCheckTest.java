@@ -15,7 +15,9 @@ import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.StateCheck;
 import dev.balsa.raft.node.StateCheck.Outcome;
 import dev.balsa.raft.node.StateCheck.Verdict;
-import dev.balsa.raft.spi.CheckControl;
+import dev.balsa.raft.node.impl.RunningNode;
+import dev.balsa.raft.node.machine.Findings;
+import dev.balsa.raft.service.control.CheckControl;
 import dev.balsa.raft.spi.CorruptDataException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -170,7 +172,7 @@ class StateCheckTest {
     StateCheck check = check(leader);
     assertThat(check.verdict()).isEqualTo(Verdict.UNDECIDED);
     assertThat(check.members(Outcome.NOT_COMPARED)).containsExactly(down);
-    assertThat(group.nodes.get(leader).undecidedMembers()).hasSize(2).doesNotContain(down);
+    assertThat(RunningNode.of(group.nodes.get(leader)).undecidedMembers()).hasSize(2).doesNotContain(down);
     assertThat(group.gauge(leader, "groups_diverged")).isEqualTo(1);
     assertThat(group.gauge(leader, "odd_member")).isZero();
   }
@@ -341,7 +343,7 @@ class StateCheckTest {
   void theEntriesHaveAFixedFormat() {
     Checks checks = new Total.InMemory().checks;
     assertThat(HexFormat.of().formatHex(checks.checkEntry(9))).isEqualTo("010d000000000000000009");
-    byte[] found = checks.findingsEntry(new CheckControl.Findings(1, 2, List.of(3L), List.of()));
+    byte[] found = checks.findingsEntry(new Findings(1, 2, List.of(3L), List.of()));
     assertThat(HexFormat.of().formatHex(found))
         .isEqualTo(
             "010d01"

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.balsa.raft.health.UnencodableState;
-import dev.balsa.raft.spi.CheckControl;
+import dev.balsa.raft.service.control.CheckControl;
 import dev.balsa.raft.spi.StateMachine.Snapshot;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

@@ -9,10 +9,10 @@ import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.diagnosis.Step;
 import dev.balsa.raft.health.DatabaseNotes;
 import dev.balsa.raft.health.DiskUse;
-import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.spi.MachineContext;
 import dev.balsa.raft.spi.TransientStorageException;
 import java.io.IOException;
@@ -125,7 +125,7 @@ class StorageStatusTest {
     DatabaseNotes.of(context).hasForeignReader = true;
     group.run(Duration.ofSeconds(2));
 
-    assertThat(HealthAccess.notesOf(group.nodes.get(2L)).disk().get())
+    assertThat(RunningNode.of(group.nodes.get(2L)).notes().disk().get())
         .returns(1000L, DiskUse::databases)
         .returns(300L, DiskUse::wals)
         .returns(2000 + (1L << 60) - 300, DiskUse::needed);

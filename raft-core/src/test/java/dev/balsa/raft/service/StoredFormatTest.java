@@ -4,6 +4,7 @@ package dev.balsa.raft.service;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shapes;
 import dev.balsa.raft.spi.SkipId;
@@ -402,7 +403,7 @@ class StoredFormatTest {
 
     Alarm second = new Alarm(first.file);
     second.open(null);
-    assertThat(second.machineControl().orElseThrow().deadlineMillis()).isEqualTo(1001);
+    assertThat(TypedControl.find(second).orElseThrow().deadlineMillis()).isEqualTo(1001);
     log.machine = second;
     log.apply(new Operation.Time(1, 0));
     log.apply(new Operation.Time(1, 0));

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.balsa.raft.diagnosis.Problem;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.service.control.TypedControl;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Random;
@@ -64,7 +65,7 @@ class TableCapacityTest {
     int scale = perSecond * (int) STEP.toSeconds() / perStep;
     limit((mebibytes << 20) / scale, Math.max(1, SessionLimits.DEFAULT.maxSessions() / scale));
     long steps = Duration.ofDays(1).dividedBy(STEP);
-    var table = group.nodes.get(member).machineControl().orElseThrow();
+    var table = TypedControl.find(group.nodes.get(member)).orElseThrow();
     int fullest = 0;
     for (long step = 0; step < steps; step++) {
       Stream.generate(call).limit(perStep).toList().forEach(group::await);

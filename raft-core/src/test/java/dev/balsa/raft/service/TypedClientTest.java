@@ -8,8 +8,9 @@ import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.node.impl.RunningNode;
+import dev.balsa.raft.node.machine.CheckedEntry;
 import dev.balsa.raft.service.RejectedException.Reason;
-import dev.balsa.raft.spi.MachineControl.CheckedEntry;
 import java.io.DataInputStream;
 import java.time.Duration;
 import java.util.List;
@@ -75,7 +76,7 @@ class TypedClientTest {
   void undecodableEntryStopsTheGroupUntilItIsSkipped() {
     long index = group.await(client.propose(1L)).index() + 1;
     RaftNode<Applied<Long>> leader = group.nodes.get(group.leader());
-    assertThat(group.failureOf(leader.proposeChecked(CheckedEntry.of(new byte[] {9}))))
+    assertThat(group.failureOf(RunningNode.of(leader).proposeChecked(CheckedEntry.of(new byte[] {9}))))
         .isInstanceOf(OutcomeUnknownException.class);
     assertThat(leader.haltedEntry().orElseThrow().toString())
         .contains("skipsUndecodable(" + index + ")");

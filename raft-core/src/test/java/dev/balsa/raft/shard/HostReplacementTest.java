@@ -12,8 +12,10 @@ import dev.balsa.raft.diagnosis.Diagnosis;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.TestCluster;
+import dev.balsa.raft.node.impl.RunningHost;
+import dev.balsa.raft.node.machine.Findings;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.shard.ShardInfo.Phase;
-import dev.balsa.raft.spi.CheckControl.Findings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -159,7 +161,7 @@ class HostReplacementTest {
     hosts.crash(6);
     // Unlike a socket, this transport notices a crash only when it sends.
     for (long follower : List.of(2L, 3L)) {
-      var _ = hosts.running.get(follower).unhealthyReplicas(Shards.CATALOG_GROUP, Set.of(6L));
+      var _ = RunningHost.of(hosts.running.get(follower)).unhealthyReplicas(Shards.CATALOG_GROUP, Set.of(6L));
     }
     kill(followerOrLeader);
     assertOn(1L, 2L, 3L);
@@ -407,7 +409,7 @@ class HostReplacementTest {
     begin("-----");
     var catalog = hosts.on(1).catalog();
     Findings findings = new Findings(catalog.status().appliedIndex(), 0, List.of(4L), List.of());
-    var checks = new Catalog(1).machineControl().orElseThrow().checks().orElseThrow();
+    var checks = TypedControl.find(new Catalog(1)).orElseThrow().checks();
     hosts.await(catalog.propose(checks.findingsEntry(findings)));
     kill(3);
     assertOn(1L, 2L, 5L);

@@ -9,6 +9,7 @@ import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.SleepingCluster;
+import dev.balsa.raft.node.impl.RunningHost;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.shard.Leftover.Verdict;
 import dev.balsa.raft.shard.ShardException.Reason;
@@ -59,7 +60,7 @@ class LeftoversTest {
     hosts.start(4);
     hosts.run(3_000);
     // Preview 14 served such a replica without a confirmation, so its hosts can store a fork.
-    hosts.running.get(4L).recordPlacement(SHARD, true);
+    RunningHost.of(hosts.running.get(4L)).recordPlacement(SHARD, true);
     hosts.propose(4, new Leases.Add(1_000));
     if (compacts) {
       hosts.await(hosts.node(4).takeSnapshot());

@@ -9,6 +9,7 @@ import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.diagnosis.Step;
 import dev.balsa.raft.diagnosis.Step.Action;
 import dev.balsa.raft.node.TestCluster;
+import dev.balsa.raft.node.impl.RunningHost;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
@@ -32,7 +33,7 @@ class LostZoneAdviceTest {
   private Problem hostDown() {
     // This transport notices a stopped peer only when it sends, which an idle follower does not.
     for (var host : hosts.running.values()) {
-      var _ = host.unhealthyReplicas(Shards.CATALOG_GROUP, Set.of(3L));
+      var _ = RunningHost.of(host).unhealthyReplicas(Shards.CATALOG_GROUP, Set.of(3L));
     }
     hosts.run(5_000);
     return hosts.problems().stream()

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
+import dev.balsa.raft.node.impl.RunningNode;
 import static dev.balsa.raft.shard.Hosts.SHARD;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -85,7 +86,7 @@ class ReplacedHistoryTest {
     hosts.run(5_000);
     assertThat(List.of(4L, 5L))
         .noneMatch(
-            id -> hosts.running.get(id).find(SHARD).map(RaftNode::servingTerm).orElse(0L) != 0);
+            id -> hosts.running.get(id).find(SHARD).map(node -> RunningNode.of(node).servingTerm()).orElse(0L) != 0);
   }
 
   @Test

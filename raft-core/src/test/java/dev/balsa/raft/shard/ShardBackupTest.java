@@ -20,9 +20,12 @@ import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.TestCluster;
+import dev.balsa.raft.node.impl.RunningHost;
+import dev.balsa.raft.node.impl.RunningNode;
+import dev.balsa.raft.node.machine.Findings;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.TypedClient;
-import dev.balsa.raft.spi.CheckControl.Findings;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.spi.LogDirectory;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.LogIdentity;
@@ -162,7 +165,7 @@ class ShardBackupTest {
     long laterSession = hosts.await(hosts.on(2).client(SHARD).openSession()).id();
 
     restore(backup, LongStream.rangeClosed(1, count).toArray());
-    assertThat(hosts.running.get(1L).clusterId()).isNotEqualTo(TestCluster.CLUSTER);
+    assertThat(RunningHost.of(hosts.running.get(1L)).clusterId()).isNotEqualTo(TestCluster.CLUSTER);
     assertThat(addOnce(1, "kept")).isOne();
     hosts.assertPlaced(1, LongStream.rangeClosed(1, Math.min(count, 3)).boxed().toList());
     assertThat(hosts.await(hosts.on(1).client(SHARD).openSession()).id())
@@ -276,7 +279,7 @@ class ShardBackupTest {
   private void nameCatalogReplicaAsOdd(long host) {
     var catalog = hosts.on(host).catalog();
     Findings findings = new Findings(catalog.status().appliedIndex(), 0, List.of(host), List.of());
-    var checks = new Catalog(1).machineControl().orElseThrow().checks().orElseThrow();
+    var checks = TypedControl.find(new Catalog(1)).orElseThrow().checks();
     hosts.await(catalog.propose(checks.findingsEntry(findings)));
     hosts.run(5_000);
   }
@@ -312,7 +315,7 @@ class ShardBackupTest {
     var node = hosts.node(follower);
     hosts.crash(leader);
     hosts.crash(follower % 3 + 1);
-    assertThat(hosts.failureOf(node.capture())).isNotNull();
+    assertThat(hosts.failureOf(RunningNode.of(node).capture())).isNotNull();
   }
 
   /** Shard 8 on hosts 3 and 4 has a total of 20 in the backup, and of 25 afterwards. */

@@ -19,6 +19,7 @@ import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.TestCluster;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.shard.ShardException.Reason;
 import dev.balsa.raft.shard.ShardInfo.Phase;
@@ -546,9 +547,9 @@ class ShardCopyTest {
     var _ = isRestore ? hosts.on(2).restore(SHARD, backup, Set.of()) : copy(2, backup);
     hosts.runUntil(
         () ->
-            hosts.running.get(2L).find(shard).filter(node -> node.servingTerm() != 0).isPresent());
+            hosts.running.get(2L).find(shard).filter(node -> RunningNode.of(node).servingTerm() != 0).isPresent());
     try (GroupImage image =
-        hosts.await(hosts.running.get(2L).find(shard).orElseThrow().capture())) {
+        hosts.await(RunningNode.of(hosts.running.get(2L).find(shard).orElseThrow()).capture())) {
       assertThat(image.part().featureLevel()).isEqualTo(RaftHost.supportedFeatureLevel());
     }
   }

@@ -12,6 +12,7 @@ import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.service.control.TypedControl;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.LongStream;
@@ -188,7 +189,7 @@ class ShardMigrationTest {
     hosts.begin();
     failTrialOnHostThree();
     RaftNode<?> catalog = hosts.on(4).catalog();
-    hosts.await(catalog.propose(catalog.machineControl().orElseThrow().versionEntry(2)));
+    hosts.await(catalog.propose(TypedControl.find(catalog).orElseThrow().versionEntry(2)));
     assertThat(hosts.failureOf(hosts.on(4).raiseVersion(2)))
         .hasMessageContainingAll("shards [7] refused", "no such table");
     assertThat(attempts).isZero();

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.HostMetrics;
 import dev.balsa.raft.node.HostMetrics.TypeRuns;
+import dev.balsa.raft.service.control.TypedControl;
 import java.util.function.Function;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -35,7 +36,7 @@ class SlowCallsTest {
               @Override
               protected Long apply(Command command, long index) {
                 if (command instanceof Add add
-                    && hosts.node(1).machineControl().equals(machineControl())) {
+                    && TypedControl.find(hosts.node(1)).equals(machineControl())) {
                   hosts.monotonicErrors.merge(1L, add.amount(), Long::sum);
                 }
                 return super.apply(command, index);

@@ -13,6 +13,7 @@ import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.service.TypedGroup;
+import dev.balsa.raft.service.control.TypedControl;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
@@ -161,7 +162,7 @@ class StalledHostTest {
               @Override
               protected Long apply(Command command, long index) {
                 if (command instanceof Add
-                    && hosts.node(1).machineControl().equals(machineControl())) {
+                    && TypedControl.find(hosts.node(1)).equals(machineControl())) {
                   hosts.monotonicErrors.merge(1L, 2_000L, Long::sum);
                 }
                 return super.apply(command, index);

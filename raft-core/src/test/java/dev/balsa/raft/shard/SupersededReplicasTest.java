@@ -16,6 +16,7 @@ import dev.balsa.raft.node.RecoveryPlan;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.ReplicaCondition;
 import dev.balsa.raft.node.ReplicaCondition.Limit;
+import dev.balsa.raft.node.impl.RunningNode;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -62,7 +63,7 @@ class SupersededReplicasTest {
       assertThat(hosts.running.get(id).storedGroups()).contains(shard);
       RaftNode<?> node = hosts.running.get(id).find(shard).orElseThrow();
       assertThat(node.condition().has(Limit.SUPERSEDED)).isTrue();
-      assertThat(node.problems()).containsExactly("superseded-replica");
+      assertThat(RunningNode.of(node).problems()).containsExactly("superseded-replica");
       assertRefusedAsSuperseded(node.readLocally(() -> 0));
       assertRefusedAsSuperseded(node.readAtLeast(1, () -> 0));
     }
@@ -183,7 +184,7 @@ class SupersededReplicasTest {
     for (long id = 2; id <= 3; id++) {
       hosts.await(hosts.on(id).replaceReplica(SHARD));
       hosts.run(4_000);
-      assertThat(hosts.running.get(id).find(SHARD).orElseThrow().problems()).isEmpty();
+      assertThat(RunningNode.of(hosts.running.get(id).find(SHARD).orElseThrow()).problems()).isEmpty();
     }
   }
 

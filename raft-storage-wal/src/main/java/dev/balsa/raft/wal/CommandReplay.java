@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.wal;
 
-import dev.balsa.raft.spi.EntrySkipper;
-import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.node.machine.EntrySkipper;
+import dev.balsa.raft.node.machine.HostedMachine;
 import dev.balsa.raft.spi.SkipId;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
@@ -39,7 +39,7 @@ final class CommandReplay<R> implements StateMachine.Batch<R> {
 
   /** Applies the commands, except for those that an operator has skipped. */
   static <R> void apply(StateMachine<R> machine, Commands commands) throws IOException {
-    EntrySkipper skipper = machine.machineControl().flatMap(MachineControl::skipper).orElse(null);
+    EntrySkipper skipper = HostedMachine.find(machine).map(HostedMachine::skipper).orElse(null);
     Map<Long, SkipId> skipped = new TreeMap<>();
     if (skipper != null) {
       // A decision lies behind its entry.

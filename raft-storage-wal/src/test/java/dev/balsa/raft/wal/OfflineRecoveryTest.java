@@ -21,9 +21,10 @@ import dev.balsa.raft.model.Tombstone;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.service.control.SkipControl;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.spi.DirectoryState;
-import dev.balsa.raft.spi.EntrySkipper;
 import dev.balsa.raft.spi.GroupChange;
 import dev.balsa.raft.spi.GroupWrite;
 import dev.balsa.raft.spi.LogEngine;
@@ -440,7 +441,7 @@ class OfflineRecoveryTest {
 
   @Test
   void backupAndReplayLeaveOutASkippedEntry() throws IOException {
-    EntrySkipper skipper = new Words().machineControl().orElseThrow().skipper().orElseThrow();
+    SkipControl skipper = TypedControl.find(new Words()).orElseThrow().skipper();
     List<byte[]> commands =
         List.of(plain("a"), plain("bad"), plain("b"), skipper.decisionEntry(new SkipId(1, 2, 2)));
     try (Wal wal = Wal.open(config(DIRECTORY))) {

@@ -13,6 +13,7 @@ import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningHost;
 import dev.balsa.raft.testkit.Directories;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.raft.wal.OfflineRecovery;
@@ -204,7 +205,7 @@ class FencingTest {
 
     Server[] servers = {start(1), start(2), start(3)};
     assertServes(servers);
-    await(() -> servers[0].host.isReachable(3) && servers[1].host.isReachable(3));
+    await(() -> RunningHost.of(servers[0].host).isReachable(3) && RunningHost.of(servers[1].host).isReachable(3));
     RaftHost copy = start(3, "rehearsal", elsewhere).host;
     await(() -> copy.terminated().isDone());
     assertServes(servers);

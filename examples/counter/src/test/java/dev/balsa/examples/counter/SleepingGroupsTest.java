@@ -12,6 +12,7 @@ import dev.balsa.raft.node.Metric;
 import dev.balsa.raft.node.MetricVisitor;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningHost;
 import dev.balsa.raft.node.threads.HostThreads;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.raft.wal.Wal;
@@ -107,7 +108,7 @@ class SleepingGroupsTest {
 
     // No transfer of leadership, as in a crash.
     Server crashed = servers.remove(2);
-    crashed.host.abort(new IOException("injected"), Runnable::run);
+    RunningHost.of(crashed.host).abort(new IOException("injected"), Runnable::run);
     crashed.threads.close();
     awaitSleep("the loss of a host");
     assertThat(servers.get(1).nodes.get(0).propose(Counter.add(2)).get()).isEqualTo(7);

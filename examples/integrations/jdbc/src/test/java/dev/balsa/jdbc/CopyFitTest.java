@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.service.Since;
+import dev.balsa.raft.service.control.TypedControl;
 import java.io.DataInputStream;
 import java.nio.file.Path;
 import java.util.List;
@@ -83,7 +84,7 @@ class CopyFitTest {
 
   @Test
   void markedAdditionsFitAndRaiseTheSupportedVersion() {
-    assertThat(afterFirst(Marked.Command.class).machineControl().orElseThrow().supportedVersion())
+    assertThat(TypedControl.find(afterFirst(Marked.Command.class)).orElseThrow().supportedVersion())
         .isEqualTo(2);
   }
 

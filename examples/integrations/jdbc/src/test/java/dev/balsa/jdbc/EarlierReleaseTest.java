@@ -7,14 +7,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.node.CapturedLog;
-import dev.balsa.raft.node.OfflineReplay;
+import dev.balsa.raft.node.impl.RunningNode;
+import dev.balsa.raft.node.machine.CheckedEntry;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.service.TypedGroup;
+import dev.balsa.raft.service.rewind.OfflineReplay;
 import dev.balsa.raft.shard.ManualShards;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.simulator.kit.TestMachine;
-import dev.balsa.raft.spi.MachineControl.CheckedEntry;
 import dev.balsa.raft.wal.LogInspector;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -305,7 +306,7 @@ class EarlierReleaseTest {
       test.restart(() -> new Stamps(SqlDatabase.sqlite(), 2).until(2, new Skipping()));
       // A command without a payload, and an entry that is no operation at all.
       for (byte[] entry : List.of(new byte[] {1, 0}, new byte[] {1, 127})) {
-        var skipped = test.node().proposeChecked(CheckedEntry.of(entry));
+        var skipped = RunningNode.of(test.node()).proposeChecked(CheckedEntry.of(entry));
         assertThat(test.apply("next")).isEqualTo(1);
         assertThatThrownBy(() -> skipped.getNow(null).value()).hasMessageContaining("skipped");
       }

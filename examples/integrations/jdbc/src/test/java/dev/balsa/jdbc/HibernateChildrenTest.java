@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.balsa.contract.ManualCluster;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedClient;
@@ -95,12 +96,12 @@ class HibernateChildrenTest {
       cluster.await(client.proposeOnce("first", "list"));
       cluster.await(leader.after(Duration.ofMinutes(2)));
       assertThat(leader.metrics().stateChecks.value()).isPositive();
-      assertThat(leader.undecidedMembers()).isEmpty();
+      assertThat(RunningNode.of(leader).undecidedMembers()).isEmpty();
       assertThat(leader.oddMembers()).isEmpty();
 
       cluster.await(client.proposeOnce("second", "set"));
       cluster.await(leader.after(Duration.ofMinutes(2)));
-      assertThat(leader.undecidedMembers()).containsExactly(1L, 2L, 3L);
+      assertThat(RunningNode.of(leader).undecidedMembers()).containsExactly(1L, 2L, 3L);
     }
   }
 }

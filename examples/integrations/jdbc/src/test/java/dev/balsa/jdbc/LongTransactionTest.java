@@ -6,9 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import dev.balsa.contract.ManualCluster;
+import dev.balsa.raft.node.machine.Transactions;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedClient;
-import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.service.control.TypedControl;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -97,8 +98,8 @@ class LongTransactionTest {
     return open(SqlDatabase.sqlite(), TABLE);
   }
 
-  private static MachineControl.Transactions transactions(Replica replica) {
-    return replica.machineControl().orElseThrow().transactions().orElseThrow();
+  private static Transactions transactions(Replica replica) {
+    return TypedControl.find(replica).orElseThrow().transactions().orElseThrow();
   }
 
   @Test

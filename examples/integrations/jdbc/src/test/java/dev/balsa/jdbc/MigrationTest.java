@@ -13,8 +13,9 @@ import dev.balsa.raft.service.GroupSettings;
 import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.service.control.MigrationControl;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.simulator.kit.TestMachine;
-import dev.balsa.raft.spi.MigrationControl;
 import java.nio.file.Path;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -167,7 +168,7 @@ class MigrationTest {
     test.restart(code(Migration.sql(2, "DELETE FROM users WHERE id = 3", UNIQUE)));
     test.apply("INSERT INTO teams VALUES (2)");
     var before = test.client().propose("INSERT INTO teams VALUES (3)");
-    var raise = test.node().propose(test.node().machineControl().orElseThrow().versionEntry(2));
+    var raise = test.node().propose(TypedControl.find(test.node()).orElseThrow().versionEntry(2));
     var after = test.client().propose("INSERT INTO teams VALUES (4)");
     test.await(CompletableFuture.allOf(before, raise, after));
     assertThat(raise.join().index()).isBetween(before.join().index(), after.join().index());
@@ -219,7 +220,7 @@ class MigrationTest {
   }
 
   private MigrationControl migrations() {
-    return test.node().machineControl().orElseThrow().migrationControl().orElseThrow();
+    return TypedControl.find(test.node()).orElseThrow().migrationControl();
   }
 
   @ParameterizedTest

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.digest.Sha256;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.service.Applied;
@@ -128,7 +129,7 @@ final class Replica extends JdbcMachine<Long, String> implements Timed {
   }
 
   void allowLongTransactions() {
-    machineControl().orElseThrow().transactions().orElseThrow().commitAbove(2 << 20);
+    TypedControl.find(this).orElseThrow().transactions().orElseThrow().commitAbove(2 << 20);
   }
 
   Replica restart(String... appended) throws IOException {
@@ -233,7 +234,7 @@ final class Replica extends JdbcMachine<Long, String> implements Timed {
 
   Object readAt(long millis, Body body) {
     FutureTask<Object> read = new FutureTask<>(() -> body.run(this));
-    machineControl().orElseThrow().runReads(millis, read);
+    TypedControl.find(this).orElseThrow().runReads(millis, read);
     try {
       return read.get();
     } catch (ExecutionException | InterruptedException e) {

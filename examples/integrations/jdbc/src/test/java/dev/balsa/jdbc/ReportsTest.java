@@ -11,6 +11,7 @@ import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedGroup;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.shard.ManualShards;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.spi.MachineContext;
@@ -239,7 +240,7 @@ class ReportsTest {
   void readsAndReportsSeeEveryAnsweredCommand() throws Exception {
     Scripted machine = new Scripted(SqlDatabase.sqlite(), List.of(TABLE));
     group = SoleMember.start(root, machine, options -> {});
-    var open = machine.machineControl().orElseThrow().transactions().orElseThrow();
+    var open = TypedControl.find(machine).orElseThrow().transactions().orElseThrow();
     int uncommittedReads = 0;
     for (long rows = 1; rows <= 50; rows++) {
       group.execute(INSERT).get();
@@ -254,7 +255,7 @@ class ReportsTest {
   void aReportWhoseCommitMeetsAFullDiskIsRefusedAndCanBeRetried() throws Exception {
     Scripted machine = new Scripted(SqlDatabase.sqlite(), List.of(TABLE));
     group = SoleMember.start(root, machine, options -> {});
-    var open = machine.machineControl().orElseThrow().transactions().orElseThrow();
+    var open = TypedControl.find(machine).orElseThrow().transactions().orElseThrow();
     Sql sql = connectionOf(machine);
     Function<Scripted, Report<Long>> onFullDisk =
         any -> {
@@ -287,7 +288,7 @@ class ReportsTest {
       throws Exception {
     Scripted machine = new Scripted(SqlDatabase.sqlite(), List.of(TABLE));
     group = SoleMember.start(root, machine, options -> {});
-    var open = machine.machineControl().orElseThrow().transactions().orElseThrow();
+    var open = TypedControl.find(machine).orElseThrow().transactions().orElseThrow();
     Sql sql = connectionOf(machine);
     RowMapper<String> lacksSpace =
         row -> {

@@ -14,6 +14,7 @@ import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.TypedGroup;
 import dev.balsa.raft.service.TypedMachine;
@@ -142,7 +143,7 @@ final class RewindCluster implements AutoCloseable {
   /** Returns the backup's index. */
   long backUp(long id) throws IOException {
     Path file = directory.resolve("backup" + backups.size() + ".tar.gz");
-    try (GroupImage image = await(node(id).capture());
+    try (GroupImage image = await(RunningNode.of(node(id)).capture());
         BackupWriter writer = BackupWriter.to(file)) {
       writer.add(image);
       backups.add(file);

@@ -25,6 +25,7 @@ import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
@@ -167,7 +168,7 @@ class RollingMigrationTest {
     deploy(Migration.sql(2, addColumn, "DELETE FROM authors", "DROP TABLE missing"));
     assertThatThrownBy(() -> raise(1)).hasMessageContainingAll("trial", "DROP TABLE missing");
     // An earlier release logs the raise without a trial.
-    var _ = nodes.get(1).propose(nodes.get(1).machineControl().orElseThrow().versionEntry(2));
+    var _ = nodes.get(1).propose(TypedControl.find(nodes.get(1)).orElseThrow().versionEntry(2));
     await(() -> nodes.values().stream().allMatch(node -> node.haltedEntry().isPresent()));
     long index = nodes.get(1).haltedEntry().orElseThrow().index();
     awaitServed(() -> nodes.get(1).skipEntry(index, Set.of()));

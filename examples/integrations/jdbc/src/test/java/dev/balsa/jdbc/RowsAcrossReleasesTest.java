@@ -9,6 +9,7 @@ import dev.balsa.raft.diagnosis.HostReport;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.StateCheck;
 import dev.balsa.raft.node.StateCheck.Verdict;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.service.Versioned;
@@ -106,7 +107,7 @@ class RowsAcrossReleasesTest {
           .hasSize(1);
     }
     assertThat(cluster.node(3).oddMembers()).isEmpty();
-    assertThat(cluster.node(3).undecidedMembers()).isEmpty();
+    assertThat(RunningNode.of(cluster.node(3)).undecidedMembers()).isEmpty();
     assertThat(noticesOf(1, 2, 3))
         .singleElement()
         .asString()

@@ -4,7 +4,7 @@ package dev.balsa.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.health.DatabaseNotes;
-import dev.balsa.raft.health.HealthAccess;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.simulator.kit.TestMachine;
 import java.sql.DriverManager;
@@ -35,7 +35,7 @@ class SqlEngineTest {
   void aMemberReportsItsEngine(boolean isH2, String engine) {
     SqlDatabase database = isH2 ? SqlDatabase.h2() : SqlDatabase.sqlite();
     try (var test = TestMachine.start(Codec.STRING, () -> new Empty(database))) {
-      assertThat(HealthAccess.notesOf(test.node()).engine()).as(CHANGED).isEqualTo(engine);
+      assertThat(RunningNode.of(test.node()).notes().engine()).as(CHANGED).isEqualTo(engine);
     }
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedGroup;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.waiting.Waits;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -52,7 +53,7 @@ class SqliteKeysTest {
     start(SqlDatabase.sqlite());
 
     assertThat(countDuplicates(700)).isEqualTo(600);
-    var control = group.node().machineControl().orElseThrow();
+    var control = TypedControl.find(group.node()).orElseThrow();
     assertThat(control.keepsKeysInDatabase()).isTrue();
     group.client().changeLimits(SessionLimits.DEFAULT.withTimeToLive(Duration.ofSeconds(1))).join();
     assertThat(SessionLimits.of(group.node()).orElseThrow().maxBytes()).isEqualTo(4L << 30);

@@ -8,6 +8,7 @@ import dev.balsa.contract.ManualCluster;
 import dev.balsa.contract.Visit;
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.GroupImage;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.service.TypedClient;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -30,7 +31,7 @@ class SqliteTest extends JdbcContract {
     Path file = root.resolve("backup.tar");
     try (ManualCluster<Long> cluster = new ManualCluster<>(root, this::machine)) {
       cluster.await(TypedClient.of(Visit.CODEC, cluster.node(1)).proposeOnce("a", ALICE));
-      try (GroupImage image = cluster.await(cluster.node(2).capture());
+      try (GroupImage image = cluster.await(RunningNode.of(cluster.node(2)).capture());
           OutputStream out = Files.newOutputStream(file)) {
         image.writeTo(out);
       }

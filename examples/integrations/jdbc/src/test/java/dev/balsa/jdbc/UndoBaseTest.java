@@ -12,7 +12,7 @@ import dev.balsa.raft.backup.FileSink;
 import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.backup.UndoOptions;
 import dev.balsa.raft.backup.UndoResult;
-import dev.balsa.raft.node.OfflineReplay;
+import dev.balsa.raft.service.rewind.OfflineReplay;
 import dev.balsa.raft.wal.LogInspector;
 import java.io.IOException;
 import java.io.OutputStream;

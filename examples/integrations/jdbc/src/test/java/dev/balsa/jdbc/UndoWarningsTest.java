@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.UndoOptions;
-import dev.balsa.raft.node.OfflineReplay;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.rewind.OfflineReplay;
 import dev.balsa.raft.wal.LogInspector;
 import dev.balsa.raft.wal.Wal;
 import java.io.IOException;

@@ -5,6 +5,7 @@ import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningNode;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongFunction;
@@ -63,7 +64,7 @@ final class GroupMeters extends TaggedMeters {
     meters.gauge(
         "group_diverged",
         "1 if a state check has found that the replicas differ",
-        view(id, node -> node.oddMembers().isEmpty() && node.undecidedMembers().isEmpty() ? 0 : 1));
+        view(id, node -> node.oddMembers().isEmpty() && RunningNode.of(node).undecidedMembers().isEmpty() ? 0 : 1));
     meters.gauge(
         "group_odd_member",
         "Id of a member whose replica differs from the majority, or 0",

@@ -3,7 +3,7 @@ package dev.balsa.micrometer;
 
 import dev.balsa.raft.node.BalsaRelease;
 import dev.balsa.raft.node.RaftNode;
-import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.service.control.TypedControl;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -27,7 +27,7 @@ final class ReleaseMeters extends TaggedMeters {
           nodes
               .get()
               .mapToInt(
-                  node -> node.machineControl().map(MachineControl::supportedVersion).orElse(1))
+                  node -> TypedControl.find(node).map(TypedControl::supportedVersion).orElse(1))
               .min()
               .orElse(0);
     }

@@ -10,6 +10,7 @@ import static io.opentelemetry.api.common.AttributeKey.stringKey;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.node.impl.RunningHost;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.TypedStateMachine;
@@ -421,7 +422,7 @@ class TracedCallsTest {
       // It dies between the commit and the answer.
       machines.get(leader).onApply =
           () -> {
-            dying.group().node().host().abort(new IllegalStateException("killed"), Runnable::run);
+            RunningHost.of(dying.group().node().host()).abort(new IllegalStateException("killed"), Runnable::run);
             released.join();
           };
       SpanData call = traced(() -> client.execute(new Add(1)));

@@ -4,7 +4,7 @@ package dev.balsa.remote;
 import static dev.balsa.raft.waiting.Waits.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.health.HealthAccess;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.remote.proto.DataGrpc;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
@@ -50,7 +50,7 @@ class CallerReportsTest extends RemoteFixture {
       var _ = client.execute(1L);
     }
     List<String> notices =
-        awaitValue(() -> HealthAccess.callsOf(host.node).notices(), lines -> !lines.isEmpty());
+        awaitValue(() -> RunningNode.of(host.node).calls().notices(), lines -> !lines.isEmpty());
     host.machine.onApply = () -> {};
     assertThat(notices)
         .singleElement()

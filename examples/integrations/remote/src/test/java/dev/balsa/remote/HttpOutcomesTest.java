@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.HaltedEntry;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.spi.CallTracer;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.raft.wal.fs.FileSystem;
@@ -123,7 +124,7 @@ class HttpOutcomesTest extends RemoteFixture {
     RawHttp http = connect();
     http.call(post(ADD, "1", MAY_REPEAT)).ok();
     http.call(post(ADD, "" + Long.MAX_VALUE, KEY)).assertProblem(500, "OUTCOME_UNKNOWN", "");
-    await(() -> host.node.haltScope().orElse(null) == HaltedEntry.Scope.GROUP);
+    await(() -> RunningNode.of(host.node).haltScope().orElse(null) == HaltedEntry.Scope.GROUP);
     http.call(post(ADD, "1", "Idempotency-Key: b")).assertProblem(409, "HALTED", "is halted");
     http.call(TOTAL).assertProblem(409, "HALTED", "is halted");
     host.node.skipEntry(host.node.haltedEntry().orElseThrow().index(), Set.of()).get();

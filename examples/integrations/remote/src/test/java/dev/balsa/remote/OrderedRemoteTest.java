@@ -13,6 +13,7 @@ import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.OrderedSession;
 import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.testkit.CuttableProxy;
 import dev.balsa.remote.common.Wire;
 import java.time.Duration;
@@ -73,7 +74,7 @@ class OrderedRemoteTest extends RemoteFixture {
     assertThat(calls.get(2).get().result()).isEqualTo(3);
     client.openOrderedSession().get().close().get();
     client.close();
-    await(() -> host.node.machineControl().orElseThrow().openSessions() == 0);
+    await(() -> TypedControl.find(host.node).orElseThrow().openSessions() == 0);
     assertRefused(session.propose(1L), "STOPPED");
     assertThat(session.isEnded()).isTrue();
   }
@@ -198,7 +199,7 @@ class OrderedRemoteTest extends RemoteFixture {
     used.propose(1L).get();
     used.propose(1L).get();
     var younger = client.openOrderedSession().get();
-    var control = host.node.machineControl().orElseThrow();
+    var control = TypedControl.find(host.node).orElseThrow();
     host.node.readWhen(control::openSessions, open -> open <= 2, Duration.ofMinutes(1)).get();
     assertRefused(younger.propose(1L), "SESSION_EXPIRED");
     assertThat(used.propose(1L).get().result()).isEqualTo(3);

@@ -11,6 +11,7 @@ import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningHost;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Checked;
 import dev.balsa.raft.service.Codec;
@@ -94,7 +95,7 @@ public final class TestCluster implements AutoCloseable {
     }
 
     public boolean reaches(long other) {
-      return host.isReachable(other);
+      return RunningHost.of(host).isReachable(other);
     }
 
     public void stop() {

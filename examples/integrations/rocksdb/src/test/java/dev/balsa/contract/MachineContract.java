@@ -25,6 +25,7 @@ import dev.balsa.raft.node.TestCluster;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.service.TypedDurableStateMachine;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.shard.ManualShards;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.simulator.Call;
@@ -165,8 +166,8 @@ public abstract class MachineContract<
         assertThat(joiner.metrics().checkpointBytesReceived.value()).isPositive();
         assertThat(joiner.read(target::online).get()).containsExactly("alice");
         assertThat(joiner.read(() -> target.visits("bob'; --")).get()).isEqualTo(1);
-        assertThat(target.machineControl().orElseThrow().deadlineMillis())
-            .isEqualTo(source.machineControl().orElseThrow().deadlineMillis());
+        assertThat(TypedControl.find(target).orElseThrow().deadlineMillis())
+            .isEqualTo(TypedControl.find(source).orElseThrow().deadlineMillis());
       }
     }
   }

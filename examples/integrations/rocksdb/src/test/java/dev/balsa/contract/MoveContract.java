@@ -15,6 +15,7 @@ import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.service.TypedDurableStateMachine;
 import dev.balsa.raft.service.TypedStateMachine;
 import dev.balsa.raft.service.Versioned;
+import dev.balsa.raft.service.control.TypedControl;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -190,11 +191,11 @@ public abstract class MoveContract {
     cluster.await(cluster.node(1).raiseApplicationVersion(2));
     namesOn(3);
     cluster.await(cluster.node(3).takeSnapshot());
-    long time = cluster.node(3).machineControl().orElseThrow().nowMillis();
+    long time = TypedControl.find(cluster.node(3)).orElseThrow().nowMillis();
     var moved = machine(NAMES);
     move(3, moved);
-    assertThat(moved.machineControl().orElseThrow().version()).isEqualTo(2);
-    assertThat(moved.machineControl().orElseThrow().nowMillis()).isPositive().isEqualTo(time);
+    assertThat(TypedControl.find(moved).orElseThrow().version()).isEqualTo(2);
+    assertThat(TypedControl.find(moved).orElseThrow().nowMillis()).isPositive().isEqualTo(time);
   }
 
   @Test

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.TransientStorageException;
 import java.io.IOException;
@@ -52,7 +53,7 @@ class RocksFaultsTest {
   @Test
   void aReplayWithOtherWritesIsNotCommitted() throws Exception {
     try (ScriptMachine machine = open(PLAIN)) {
-      machine.machineControl().orElseThrow().skipper().orElseThrow().compareReplays(0, 0);
+      TypedControl.find(machine).orElseThrow().skipper().compareReplays(0, 0);
       List<byte[]> failing = List.of(keyed("a", "put,a,1"), new byte[0]);
       for (int run = 0; run < 2; run++) {
         assertThatThrownBy(() -> machine.applyAll(failing)).hasMessageContaining("not decode");

@@ -6,14 +6,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.node.CapturedLog;
+import dev.balsa.raft.node.impl.RunningNode;
+import dev.balsa.raft.node.machine.CheckedEntry;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.Timed;
 import dev.balsa.raft.service.Versioned;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.simulator.kit.TestMachine;
 import dev.balsa.raft.spi.MachineContext;
-import dev.balsa.raft.spi.MachineControl.CheckedEntry;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -139,8 +141,8 @@ class RocksReleaseTest {
           .hasMessageContaining("deploy one that has the copy of that release");
 
       // As if a leader with the copy had logged the raise.
-      byte[] raise = test.node().machineControl().orElseThrow().versionEntry(3);
-      var _ = test.node().proposeChecked(CheckedEntry.of(raise));
+      byte[] raise = TypedControl.find(test.node()).orElseThrow().versionEntry(3);
+      var _ = RunningNode.of(test.node()).proposeChecked(CheckedEntry.of(raise));
       assertThatThrownBy(() -> test.apply("b"))
           .hasStackTraceContaining("start the build that the group ran at version 2");
       test.restart(RocksReleaseTest::chain);

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.balsa.raft.query.QueryGuard;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.RejectedException;
+import dev.balsa.raft.service.control.TypedControl;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -265,8 +266,7 @@ class RocksReplicasTest {
           .isEqualTo("[a=1, b=2, c=3]");
       assertThatThrownBy(
               () ->
-                  machine
-                      .machineControl()
+                  TypedControl.find(machine)
                       .orElseThrow()
                       .runReads(0, () -> guard.run(() -> machine.scan(new byte[0], 3))))
           .hasMessageContaining("maxQueryRows=2");

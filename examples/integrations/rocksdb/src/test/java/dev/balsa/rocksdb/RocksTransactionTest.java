@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.RejectedException;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.spi.TransientStorageException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -68,7 +69,7 @@ class RocksTransactionTest {
 
       machine.flush().toCompletableFuture().join();
       machine.reopenAfterFailure();
-      assertThat(machine.machineControl().orElseThrow().keepsKeysInDatabase()).isTrue();
+      assertThat(TypedControl.find(machine).orElseThrow().keepsKeysInDatabase()).isTrue();
       assertThat(machine.applyAll(retries)).allMatch(Applied::isDuplicate);
     }
   }

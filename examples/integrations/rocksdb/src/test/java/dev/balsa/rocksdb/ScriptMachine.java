@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.rocksdb;
 
+import dev.balsa.raft.service.control.TypedControl;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.node.machine.Transactions;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.spi.MachineContext;
-import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -107,8 +108,8 @@ class ScriptMachine extends RocksMachine<String, String> {
     return read.toString();
   }
 
-  MachineControl.Transactions transactions() {
-    return machineControl().orElseThrow().transactions().orElseThrow();
+  Transactions transactions() {
+    return TypedControl.find(this).orElseThrow().transactions().orElseThrow();
   }
 
   /** The entry of a command with an idempotency key. */

@@ -4,6 +4,7 @@ package dev.balsa.server;
 import dev.balsa.raft.node.BalsaRelease;
 import dev.balsa.raft.node.PeerRefusalException;
 import dev.balsa.raft.release.WrongBuildException;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.spi.UnsupportedVersionException;
 import dev.balsa.server.settings.Setting;
 import dev.balsa.server.settings.SettingException;
@@ -85,7 +86,7 @@ final class ServerProcess {
     return run(
         builder.setup,
         arguments,
-        () -> builder.machine().machineControl().orElseThrow().supportedVersion(),
+        () -> TypedControl.find(builder.machine()).orElseThrow().supportedVersion(),
         () -> new OfflineCommand(arguments).run(builder, System.out, System.err));
   }
 

@@ -8,6 +8,7 @@ import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftHostBuilder;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.spi.CallTracer;
 import dev.balsa.raft.spi.DurableStateMachine;
@@ -229,7 +230,7 @@ public final class ShardedServer<C, R, M extends TypedMachine<C, R>> implements 
       M machine = Objects.requireNonNull(machines.apply(1), "the factory has returned no machine");
       try {
         check.accept(machine);
-        return machine.machineControl().orElseThrow().supportedVersion();
+        return TypedControl.find(machine).orElseThrow().supportedVersion();
       } finally {
         if (machine instanceof DurableStateMachine<?> unopened) {
           unopened.close();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.compatibility.consumer;
 
+import dev.balsa.compatibility.programs.Unexported;
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupInfo;
 import dev.balsa.raft.backup.BackupPart;
@@ -158,7 +159,7 @@ public class Level3Host extends ShardHost {
         StateCheck check = node.checkState().join();
         yield check.verdict() + " " + check.replicas().get(0).stateHash();
       }
-      case "undecided" -> node.read(node::undecidedMembers).join();
+      case "undecided" -> node.read(() -> Unexported.call(node, "undecidedMembers")).join();
       case "recoveries" -> Founding.generationOf(current(node).founding().index());
       default -> {
         GroupSettings settings = node.read(() -> GroupSettings.of(node)).join();

@@ -2,6 +2,7 @@
 package dev.balsa.compatibility.programs;
 
 import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.shard.Shards;
@@ -12,7 +13,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.util.Arrays;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /**
@@ -62,7 +65,7 @@ public final class ConvertedServer {
               .map(shard -> shard.id() + " " + shard.phase() + " on " + shard.replicas())
               .toList();
       case "zones" ->
-          host.inspect(group, Long.MAX_VALUE).join().orElseThrow().membership().members().stream()
+          storedMembership(host, group).members().stream()
               .map(ConvertedServer::describe)
               .collect(Collectors.joining(", "));
       case "add-once" ->
@@ -76,5 +79,10 @@ public final class ConvertedServer {
   private static String describe(Member member) {
     return "%s in %s with priority %s"
         .formatted(member.id(), member.zone().orElse("no zone"), member.priority());
+  }
+
+  private static Membership storedMembership(RaftHost host, long group) {
+    var log = (CompletableFuture<?>) Unexported.call(host, "inspect", group, Long.MAX_VALUE);
+    return (Membership) Unexported.call(((Optional<?>) log.join()).orElseThrow(), "membership");
   }
 }

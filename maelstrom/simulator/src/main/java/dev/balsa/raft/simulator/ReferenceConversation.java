@@ -6,6 +6,7 @@ import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.client.Rejection;
@@ -32,7 +33,6 @@ import dev.balsa.raft.simulator.service.Values;
 import dev.balsa.raft.simulator.time.Payloads;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.spi.DurableStateMachine;
-import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -108,8 +108,8 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
     return timeline;
   }
 
-  private MachineControl control() {
-    return reference.machine().machineControl().orElseThrow();
+  private TypedControl control() {
+    return TypedControl.find(reference.machine()).orElseThrow();
   }
 
   private long nowNanos() {
@@ -177,7 +177,7 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
       Draw<C> draw = sent.get(ledger.commandIn(entry));
       LogEntry applied = new LogEntry(member.lastApplied(), entry, draw);
       timeline.onApplied(applied, nowNanos(), outcome);
-      MachineControl control = control();
+      TypedControl control = control();
       long deadline = control.deadlineMillis();
       boolean isOlder = rollout.isOlder(member.delegate());
       Outcome first = reference.onApplied(member, isOlder, entry, outcome);

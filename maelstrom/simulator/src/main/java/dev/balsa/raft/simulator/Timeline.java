@@ -2,11 +2,11 @@
 package dev.balsa.raft.simulator;
 
 import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.simulator.nemesis.Strike;
 import dev.balsa.raft.simulator.search.LogEntry;
 import dev.balsa.raft.simulator.search.StepText;
 import dev.balsa.raft.simulator.service.Outcome;
-import dev.balsa.raft.spi.MachineControl;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -62,7 +62,7 @@ final class Timeline {
 
   /** The last {@code limit} commands and as many faults, in the order of time. */
   String text(SeedResult result, int limit) {
-    MachineControl control = machine.machineControl().orElseThrow();
+    TypedControl control = TypedControl.find(machine).orElseThrow();
     List<Applied> commands =
         log.values().stream()
             .filter(

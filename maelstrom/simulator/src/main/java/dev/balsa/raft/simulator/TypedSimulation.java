@@ -5,6 +5,7 @@ import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.cluster.Rollout;
 import dev.balsa.raft.simulator.coverage.Excuse;
@@ -197,7 +198,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
           "the supplier returned the same %s twice; each member and each start needs a new machine"
               .formatted(one.getClass().getName()));
     }
-    int version = one.machineControl().orElseThrow().supportedVersion();
+    int version = TypedControl.find(one).orElseThrow().supportedVersion();
     Reference.close(one);
     Reference.close(other);
     return version;
@@ -205,7 +206,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
 
   private static int runnableVersionOf(Supplier<? extends TypedMachine<?, ?>> machines) {
     TypedMachine<?, ?> machine = machines.get();
-    int version = machine.machineControl().orElseThrow().oldestRunnableVersion();
+    int version = TypedControl.find(machine).orElseThrow().oldestRunnableVersion();
     Reference.close(machine);
     return version;
   }
@@ -448,7 +449,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
   /** Code with {@code runsFrom} replays the whole log, so it must be that of a new group. */
   private TypedMachine<?, R> asFounder(TypedMachine<?, R> old) {
     if (runnableVersion > 1) {
-      old.machineControl().orElseThrow().migrationControl().orElseThrow().requireFirstRaise();
+      TypedControl.find(old).orElseThrow().migrationControl().requireFirstRaise();
     }
     return old;
   }
@@ -674,7 +675,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
     warnings.makeFaultsFatal();
     M machine = machines.get();
     CallScan.scan(machine, warnings);
-    SinceScan.scan(machine.machineControl().orElseThrow(), derivedCodecs, warnings);
+    SinceScan.scan(TypedControl.find(machine).orElseThrow(), derivedCodecs, warnings);
     Reference.close(machine);
   }
 

@@ -98,16 +98,6 @@ public final class HostedNode extends RawNode {
   }
 
   /**
-   * Whether a peer is a good target for a leadership transfer or a promotion: it has answered
-   * within an election timeout, lacks at most one append or only {@linkplain #setRecentCommit
-   * recent commits}, has disk space and is not being repaired. False unless this member leads and
-   * has committed in its term. Changes nothing.
-   */
-  public boolean isCaughtUp(long peer) {
-    return raft.requests().isCaughtUp(peer);
-  }
-
-  /**
    * Lets this leader judge lag in time: a peer that has acknowledged this index may be promoted and
    * counts as {@linkplain #isCaughtUp caught up}, however many bytes are in flight to it. Holds
    * until the next call or the end of this leadership, and causes no Ready.
@@ -465,5 +455,10 @@ public final class HostedNode extends RawNode {
             .filter(id -> log.isCached(id.index()) && log.holds(id))
             .map(id -> log.slice(id.index(), id.index(), 1).get(0))
             .toList());
+  }
+
+  /** The term of the entry at this index; -1 if it is compacted or beyond the end of the log. */
+  public long termOf(long index) {
+    return raft.log().termOf(index);
   }
 }

@@ -4,7 +4,7 @@ package dev.balsa.raft.dissertation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.RawNode;
+import dev.balsa.raft.hosted.HostedNode;
 import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.lease.ReadLease;
 import dev.balsa.raft.membership.Changer;
@@ -168,7 +168,7 @@ class LeaseTest {
   @Test
   void aLeaderWhoseStateIsLostOffersNoLease() {
     leaseUntil800();
-    RawNode copy = node.raw().copy();
+    HostedNode copy = node.raw().copy();
     copy.onStateLost();
     assertThat(copy.readLease()).isNull();
   }
@@ -345,7 +345,7 @@ class LeaseTest {
   @Test
   void aLeaseEndsWhenItsLeaderAppendsItsOwnRemoval() {
     leaseUntil800();
-    RawNode copy = node.raw().copy();
+    HostedNode copy = node.raw().copy();
     assertThat(copy.proposeMembership(MembershipChange.none().remove(1)).isAccepted()).isTrue();
     assertThat(copy.readLease()).isNull();
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.fuzz;
 
-import dev.balsa.raft.RawNode;
+import dev.balsa.raft.hosted.HostedNode;
 import dev.balsa.raft.testkit.TestNode;
 import java.util.function.Consumer;
 
@@ -13,7 +13,7 @@ public final class Histories {
   private Histories() {}
 
   /** Shows the nodes of random histories in many of their states, in the same order each time. */
-  public static void forEachNode(int seeds, Consumer<RawNode> visitor) {
+  public static void forEachNode(int seeds, Consumer<HostedNode> visitor) {
     for (long seed = 1; seed <= seeds; seed++) {
       FuzzRun run = new FuzzRun(seed);
       for (int event = 0; event < EVENTS; event++) {

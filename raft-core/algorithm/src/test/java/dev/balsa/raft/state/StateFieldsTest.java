@@ -103,7 +103,7 @@ class StateFieldsTest {
         "Reconfiguration.replicator",
         "IncarnationBinding.raft",
         "IncarnationBinding.replicator",
-        "RawNode.raft", "HostedNode.raft");
+        "HostedNode.raft");
     leftOut(
         "a setting, which does not change",
         "Elections.config",
@@ -114,7 +114,7 @@ class StateFieldsTest {
         "a setting that does not change, or one of Settings, which are told",
         "Inflights.maxBytes",
         "Inflights.maxCount");
-    leftOut("hears, and is never asked", "Outbox.trace", "Raft.trace", "RawNode.trace", "HostedNode.trace");
+    leftOut("hears, and is never asked", "Outbox.trace", "Raft.trace", "HostedNode.trace");
     leftOut("has no state of its own", "Raft.admission", "Raft.votes", "Admission.votes");
     leftOut("follows from the configuration", "LogChanges.quorum", "IncarnationBinding.settled");
     leftOut("follows from what is told", "Outbox.hasNews", "LocalReads.newest");

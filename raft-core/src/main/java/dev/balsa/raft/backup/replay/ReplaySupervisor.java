@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.backup.replay;
 
+import dev.balsa.raft.service.control.TypedControl;
 import java.io.IOException;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +30,7 @@ public interface ReplaySupervisor {
     return false;
   }
 
-  /** Implemented by a typed machine's {@code MachineControl}. */
+  /** Implemented by a typed machine's {@code TypedControl}. */
   interface Subject {
     /** Applies to all further batches. Never for the machine of a running member. */
     void supervise(ReplaySupervisor supervisor);

@@ -6,9 +6,9 @@ import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.admission.CommandAdmission;
 import dev.balsa.raft.node.context.ApplyActivity;
+import dev.balsa.raft.node.machine.HostedMachine;
 import dev.balsa.raft.node.request.Proposal;
 import dev.balsa.raft.node.sched.ApplySteps;
-import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.util.List;
 import java.util.Objects;
@@ -208,7 +208,7 @@ public final class CommandBatch<R> implements StateMachine.Batch<R> {
 
   /** Reports what each command has cost. Of a machine on bytes, only the mean is known. */
   void reportCosts(
-      CommandAdmission admission, MachineControl control, BatchCost bytes, long elapsed, long now) {
+      CommandAdmission admission, HostedMachine control, BatchCost bytes, long elapsed, long now) {
     // Without the time after the last result: a database's commit would shrink its own batches.
     long nanos = clock == null ? bytes.ofCommands(size, elapsed) : lastResultNanos - startNanos;
     long mean = nanos / size;

@@ -7,12 +7,12 @@ import dev.balsa.raft.health.StatementTimes;
 import dev.balsa.raft.load.Origin;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.machine.EntrySkipper;
+import dev.balsa.raft.node.machine.HostedMachine;
 import dev.balsa.raft.node.metrics.CallerLoad;
 import dev.balsa.raft.node.metrics.Meters;
 import dev.balsa.raft.node.metrics.SlowLog;
 import dev.balsa.raft.node.request.Proposal;
-import dev.balsa.raft.spi.EntrySkipper;
-import dev.balsa.raft.spi.MachineControl;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +31,7 @@ final class CommandTimes {
   private final CallerLoad callers;
   private final LongSupplier clock;
   private final long group;
-  private final @Nullable MachineControl control;
+  private final @Nullable HostedMachine control;
 
   /** The catalog's commands are no user's. */
   private final boolean isMetered;
@@ -45,7 +45,7 @@ final class CommandTimes {
   /** The statements of the batch's slowest command, if that is slow. */
   private @Nullable StatementTimes slowStatements;
 
-  CommandTimes(HostContext context, long group, @Nullable MachineControl control) {
+  CommandTimes(HostContext context, long group, @Nullable HostedMachine control) {
     this.meters = context.metrics;
     this.slowLog = context.calls.slowLog;
     this.callers = context.calls.callers;

@@ -4,6 +4,7 @@ package dev.balsa.raft.node.apply;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Refusal;
+import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.raft.node.admission.CommandAdmission;
 import dev.balsa.raft.node.context.GroupHandle;
@@ -11,14 +12,12 @@ import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.durable.DurableMachine;
+import dev.balsa.raft.node.machine.EntrySkipper;
+import dev.balsa.raft.node.machine.HostedMachine;
 import dev.balsa.raft.node.request.Proposal;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.LogText;
 import dev.balsa.raft.node.sched.Task;
-import dev.balsa.raft.spi.CheckControl;
-import dev.balsa.raft.spi.EntrySkipper;
-import dev.balsa.raft.spi.MachineControl;
-import dev.balsa.raft.spi.MigrationControl;
 import dev.balsa.raft.spi.SkipId;
 import dev.balsa.raft.spi.StateMachine;
 import java.util.Arrays;
@@ -46,7 +45,7 @@ public final class GroupApplier<R> {
   private final GroupHandle group;
   private final GroupHealth health;
   private final RecoveryDriver driver;
-  private @Nullable CleanStopHash results;
+  private @Nullable Consumer<Status> results;
   private final GroupMachine<R> machine;
   private final StateMachine<R> stateMachine;
   private final ApplyReporter reporter;
@@ -91,10 +90,9 @@ public final class GroupApplier<R> {
     this.onChange = onChange;
     this.times = new CommandTimes(context, health.id(), machine.control());
     this.transaction =
-        stateMachine
-            .machineControl()
+        HostedMachine.find(stateMachine)
             .filter(control -> durable != null)
-            .flatMap(MachineControl::transactions)
+            .flatMap(HostedMachine::transactions)
             .map(open -> new OpenTransaction(context, health, open, this::onCommitFailed))
             .orElse(null);
     this.reads = new ReadServer(context, group, machine, transaction, readClock);
@@ -105,15 +103,9 @@ public final class GroupApplier<R> {
   /** Called once, when all parts of the group exist. */
   public void start(Founding founding) {
     machine.ledger.keepOnly(founding.id());
-    MachineControl control = machine.control();
+    HostedMachine control = machine.control();
     if (durable == null && control != null && context.options.checkRelease()) {
-      long build = control.buildHash();
-      CheckControl checks = control.checks().orElse(null);
-      if (build != 0 && checks != null) {
-        results =
-            new CleanStopHash(
-                context, health.id(), founding.id(), build, checks, machine.applied());
-      }
+      results = control.compareWithLastBuild(context, health.id(), founding.id(), machine.applied());
     }
     if (durable != null) {
       durable.commitWith(this::commit);
@@ -189,10 +181,9 @@ public final class GroupApplier<R> {
 
   /** On the loop's thread it would stop the heartbeats. */
   private boolean hasMigration(CommandBatch<R> batch) {
-    MigrationControl migrations =
-        stateMachine.machineControl().flatMap(MachineControl::migrationControl).orElse(null);
-    for (int i = 0; migrations != null && i < batch.size(); i++) {
-      if (migrations.isMigration(batch.commandNoCopy(i))) {
+    HostedMachine control = machine.control();
+    for (int i = 0; control != null && i < batch.size(); i++) {
+      if (control.isMigration(batch.commandNoCopy(i))) {
         return true;
       }
     }
@@ -214,7 +205,7 @@ public final class GroupApplier<R> {
 
   /** Returns whether the entries were applied. Either way, it ends the proposals. */
   boolean applyNow(List<Entry> entries, Proposal<R>[] awaited) {
-    MachineControl control = machine.control();
+    HostedMachine control = machine.control();
     boolean mayEndEarly = control != null && control.allowsEarlyEnd(stateMachine);
     int count = entries.size();
     for (int from = 0; from < count; ) {
@@ -383,7 +374,7 @@ public final class GroupApplier<R> {
     recovery.stop();
     reporter.releaseView();
     if (results != null && !health.hasFailed() && !machine.isFenced()) {
-      results.onStop(driver.status());
+      results.accept(driver.status());
     }
     if (durable != null) {
       health.runClose(

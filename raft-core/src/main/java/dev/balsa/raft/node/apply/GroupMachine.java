@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.apply;
 
-import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.MemberId;
@@ -10,10 +9,11 @@ import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.Suspension;
 import dev.balsa.raft.node.durable.DurableMachine;
 import dev.balsa.raft.node.durable.Marker;
+import dev.balsa.raft.node.machine.EntrySkipper;
+import dev.balsa.raft.node.machine.HostedMachine;
+import dev.balsa.raft.node.machine.MachineView;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.CorruptDataException;
-import dev.balsa.raft.spi.EntrySkipper;
-import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.util.List;
@@ -71,8 +71,8 @@ public final class GroupMachine<R> {
     return applied;
   }
 
-  public HealthAccess.Machine view() {
-    return new HealthAccess.Machine(stateMachine, this::applied);
+  public MachineView view() {
+    return new MachineView(stateMachine, this::applied);
   }
 
   /** The highest that {@link #applied} has been. */
@@ -117,8 +117,8 @@ public final class GroupMachine<R> {
   }
 
   /** Null unless the machine is typed. For any thread. */
-  public @Nullable MachineControl control() {
-    return stateMachine.machineControl().orElse(null);
+  public @Nullable HostedMachine control() {
+    return HostedMachine.find(stateMachine).orElse(null);
   }
 
   /** For any thread. */
@@ -128,7 +128,7 @@ public final class GroupMachine<R> {
 
   /** Null unless the machine is typed. For any thread. */
   public @Nullable EntrySkipper skipper() {
-    return stateMachine.machineControl().flatMap(MachineControl::skipper).orElse(null);
+    return HostedMachine.find(stateMachine).map(HostedMachine::skipper).orElse(null);
   }
 
   /** Whether the state must not be used until a restore has replaced it. */

@@ -4,8 +4,8 @@ package dev.balsa.raft.node.apply;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.machine.Transactions;
 import dev.balsa.raft.node.sched.Task;
-import dev.balsa.raft.spi.MachineControl;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
@@ -40,7 +40,7 @@ final class OpenTransaction implements GroupPart {
 
   private final HostContext context;
   private final GroupHealth health;
-  private final MachineControl.Transactions machine;
+  private final Transactions machine;
   private final Consumer<Throwable> onFailure;
 
   /** This group's part of {@link HostContext#uncommittedBytes}; 0 without an open transaction. */
@@ -54,7 +54,7 @@ final class OpenTransaction implements GroupPart {
   OpenTransaction(
       HostContext context,
       GroupHealth health,
-      MachineControl.Transactions machine,
+      Transactions machine,
       Consumer<Throwable> onFailure) {
     this.context = context;
     this.health = health;

@@ -8,10 +8,10 @@ import dev.balsa.raft.node.ReplicaCondition.Use;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.machine.HostedMachine;
 import dev.balsa.raft.node.request.Read;
 import dev.balsa.raft.node.request.ReadBatch;
 import dev.balsa.raft.node.request.Refusals;
-import dev.balsa.raft.spi.MachineControl;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -205,7 +205,7 @@ public final class ReadServer {
   }
 
   private void runReads(Runnable reads) {
-    MachineControl control = machine.control();
+    HostedMachine control = machine.control();
     health.activity().enter(context.clock.nanoTime(), /* reportsSteps= */ true);
     try {
       if (control == null) {

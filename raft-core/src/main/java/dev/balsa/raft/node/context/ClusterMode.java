@@ -2,7 +2,6 @@
 package dev.balsa.raft.node.context;
 
 import dev.balsa.raft.node.NodeOptions;
-import dev.balsa.raft.spi.MachineControl;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -27,9 +26,17 @@ public final class ClusterMode {
     this.isAdopted = options.strict() && options.adoptStrictMode();
   }
 
+  /**
+   * What one group has recorded.
+   *
+   * @param isNew whether it has no state, or only data that no group has had
+   * @param hasMoreToRecord whether it has recorded nothing, and has settings other than the mode
+   */
+  public record Group(boolean isNew, boolean isStrict, boolean isRecorded, boolean hasMoreToRecord) {}
+
   /** Notes the mode of one of this host's groups, and returns whether to ask for strict mode. */
-  public boolean onGroup(MachineControl.Settings group) {
-    boolean isNew = group.isNewGroup() || group.isNewImport();
+  public boolean onGroup(Group group) {
+    boolean isNew = group.isNew();
     // The flags are shared by all loops, so each is written only once.
     if (group.isStrict()) {
       if (!hasStrictGroup) {
@@ -43,7 +50,7 @@ public final class ClusterMode {
     }
     // A group with nothing else to record, such as the catalog of a conversion to shards, can wait
     // until a stored group has shown the cluster's mode.
-    boolean waits = hasStoredGroup && !group.wantsChange(/* strict= */ false);
+    boolean waits = hasStoredGroup && !group.hasMoreToRecord();
     // A group that had to take commands before a founder arrived has recorded nothing yet.
     return hasStrictGroup || (isNew && !hasOtherGroup && !waits);
   }

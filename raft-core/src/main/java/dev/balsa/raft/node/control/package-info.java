@@ -1,3 +1,3 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The host's half of replicated time and application versions. */
+/** Questions to the other members of a group, and how far each has applied. */
 package dev.balsa.raft.node.control;

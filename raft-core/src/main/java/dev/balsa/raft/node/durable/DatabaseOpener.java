@@ -5,10 +5,10 @@ import dev.balsa.raft.health.DatabaseNotes.Origin;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.durable.MachineDirectory.Stage;
+import dev.balsa.raft.node.machine.HostedMachine;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.DirectoryState;
 import dev.balsa.raft.spi.DurableStateMachine;
-import dev.balsa.raft.spi.MachineControl;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,7 +64,7 @@ final class DatabaseOpener {
     binding.connect(corruption::onFailure, health.databaseNotes());
   }
 
-  private void loadKeptRelease(MachineControl control) {
+  private void loadKeptRelease(HostedMachine control) {
     // The directories of tests come and go, and each would need a class loader of its own.
     control.loadKeptRelease(context.options.checkRelease() ? files.machineRoot() : null);
   }
@@ -79,7 +79,7 @@ final class DatabaseOpener {
     } else if (!isImport && !Files.exists(files.data())) {
       health.databaseNotes().origin = Origin.NEW_REPLICA;
     }
-    machine.machineControl().ifPresent(this::loadKeptRelease);
+    HostedMachine.find(machine).ifPresent(this::loadKeptRelease);
     maybeBringBack(lastIndex);
     maybeSetAside(lastIndex);
     binding.checkDirectory(context.storage.formerClusterIds());

@@ -4,9 +4,9 @@ package dev.balsa.raft.node.durable;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.node.context.StateFence;
 import dev.balsa.raft.node.durable.MachineDirectory.Stage;
+import dev.balsa.raft.node.machine.HostedMachine;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.DurableStateMachine;
-import dev.balsa.raft.spi.MachineControl;
 import java.io.IOException;
 import java.nio.file.Files;
 import org.jspecify.annotations.NullMarked;
@@ -148,11 +148,7 @@ final class Installer {
    * one. The new state is asked, because this member may have missed the check.
    */
   private boolean mayDiffer() {
-    return machine
-        .machineControl()
-        .flatMap(MachineControl::checks)
-        .filter(checks -> checks.findings().hasDifference())
-        .isPresent();
+    return HostedMachine.find(machine).filter(typed -> typed.findings().hasDifference()).isPresent();
   }
 
   private void retire(long index) throws IOException {

@@ -5,13 +5,12 @@ import static dev.balsa.raft.model.GatedFeature.RECORDED_FACTS;
 
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.machine.HostedMachine;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.release.BuildMisfit;
 import dev.balsa.raft.release.ReleaseId;
 import dev.balsa.raft.release.WrongBuildException;
 import dev.balsa.raft.spi.DurableStateMachine;
-import dev.balsa.raft.spi.MachineControl;
-import dev.balsa.raft.spi.MachineFacts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -32,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * database and in each checkpoint, and refuses a build that has another. Two builds of one version
  * could apply a command differently. The file is not replicated, and a missing one proves nothing.
  *
- * <p>From feature level 9 on, the {@link MachineFacts} replace the file beside the database. The
+ * <p>From feature level 9 on, the group's recorded facts replace the file beside the database. The
  * one in a checkpoint lets a member refuse that before it has replaced its own database.
  *
  * <p><b>Threads.</b> As {@link DurableMachine}.
@@ -62,7 +61,7 @@ final class ReleaseRecord {
   private final Path file;
 
   /** Null if the machine does not call {@code runPreviousRelease}, or the check is off. */
-  private final @Nullable MachineControl control;
+  private final @Nullable HostedMachine control;
 
   /** What the file was last updated for; a version of 0 if it must be updated. */
   private int version;
@@ -78,17 +77,13 @@ final class ReleaseRecord {
     this.group = group;
     this.file = files.releaseRecord();
     this.control =
-        machine
-            .machineControl()
+        HostedMachine.find(machine)
             .filter(each -> each.runsPreviousRelease() && context.options.checkRelease())
             .orElse(null);
     context.state.wrongBuilds.remove(group);
     if (context.options.checkRelease()) {
       Consumer<String> onRefusal = finding -> context.state.wrongBuilds.put(group, finding);
-      machine
-          .machineControl()
-          .flatMap(MachineControl::facts)
-          .ifPresent(facts -> facts.enforce(context.options.acceptRelease(), onRefusal));
+      HostedMachine.find(machine).ifPresent(typed -> typed.enforceFacts(context.options.acceptRelease(), onRefusal));
     }
   }
 
@@ -155,7 +150,7 @@ final class ReleaseRecord {
             Founding.generationOf(index));
   }
 
-  private void requireFit(MachineControl build, Stored stored, String who) throws IOException {
+  private void requireFit(HostedMachine build, Stored stored, String who) throws IOException {
     BuildMisfit misfit = misfit(build, stored);
     if (misfit != null && !isAccepted(build, stored)) {
       context.state.wrongBuilds.put(group, misfit.finding(who));
@@ -165,13 +160,13 @@ final class ReleaseRecord {
     }
   }
 
-  private boolean isAccepted(MachineControl build, Stored stored) {
+  private boolean isAccepted(HostedMachine build, Stored stored) {
     String accepted = context.options.acceptRelease();
     return !accepted.isEmpty() && accepted.equals(acceptableHash(build, stored));
   }
 
   /** The value of node.accept-release that lets this build start; empty if none does. */
-  private static String acceptableHash(MachineControl build, Stored stored) {
+  private static String acceptableHash(HostedMachine build, Stored stored) {
     // Without code for the version, the setting names the build's own release.
     ReleaseId named = releaseOf(build, stored.version);
     if (named == null && stored.version < build.supportedVersion()) {
@@ -180,7 +175,7 @@ final class ReleaseRecord {
     return named == null ? "" : named.hash();
   }
 
-  private static @Nullable ReleaseId releaseOf(MachineControl build, int version) {
+  private static @Nullable ReleaseId releaseOf(HostedMachine build, int version) {
     String id = version > build.supportedVersion() ? null : build.releaseAt(version);
     return id == null ? null : ReleaseId.parse(id);
   }
@@ -204,20 +199,20 @@ final class ReleaseRecord {
   }
 
   /** Null if the build has the stored release, or cannot be hashed. */
-  private static @Nullable BuildMisfit misfit(MachineControl build, Stored stored) {
+  private static @Nullable BuildMisfit misfit(HostedMachine build, Stored stored) {
     ReleaseId own = releaseOf(build, stored.version);
     return own != null && own.fits(stored.release)
         ? null
         : new BuildMisfit(stored.version, stored.release, own);
   }
 
-  private static boolean isAtLevelOfFacts(MachineControl build) {
-    return !build.settingsControl().orElseThrow().lacksFeatureLevel(RECORDED_FACTS.level());
+  private static boolean isAtLevelOfFacts(HostedMachine build) {
+    return !build.lacksFeatureLevel(RECORDED_FACTS.level());
   }
 
-  private static boolean hasFacts(MachineControl build, long index) {
+  private static boolean hasFacts(HostedMachine build, long index) {
     return isAtLevelOfFacts(build)
-        && build.facts().orElseThrow().state(index) != MachineFacts.State.MISSING;
+        && build.hasFacts(index);
   }
 
   /** The database has been opened or replaced, and is at this index. */
@@ -242,10 +237,7 @@ final class ReleaseRecord {
       if (isReplaced) {
         store(null);
       }
-    } else if (!control
-            .settingsControl()
-            .orElseThrow()
-            .lacksFeatureLevel(RECORDED_FACTS.level() - 1)
+    } else if (!control.lacksFeatureLevel(RECORDED_FACTS.level() - 1)
         && (version != control.version() || generation != Founding.generationOf(index))) {
       // A new group that has not logged its level yet may never need the file.
       String line = lineAt(index);

@@ -1,6 +1,3 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * Watches a replica that has stopped applying, and agrees with its peers to skip an entry.
- * Internal.
- */
+/** Watches a replica that is halted or reopens its database. */
 package dev.balsa.raft.node.halting;

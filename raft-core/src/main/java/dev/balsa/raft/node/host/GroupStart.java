@@ -23,12 +23,11 @@ import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.loop.GroupLoop;
 import dev.balsa.raft.node.loop.HostLoop;
+import dev.balsa.raft.node.machine.HostedMachine;
 import dev.balsa.raft.node.peers.PeerGate;
 import dev.balsa.raft.node.repair.GroupRepair;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.LogIdentity;
-import dev.balsa.raft.spi.MachineControl;
-import dev.balsa.raft.spi.MigrationControl;
 import dev.balsa.raft.spi.Transport;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import dev.balsa.raft.trace.TraceSink;
@@ -208,8 +207,9 @@ public final class GroupStart {
     GroupMachine<R> machine = state.open(log);
     maybeLogRelease(context, machine.control());
     long applied = state.recover(machine, log);
-    LoggedShapes.check(context, id, machine.control(), applied, log);
-    requireWorkingMigrations(id, machine.control(), log);
+    if (machine.control() != null) {
+      machine.control().checkStart(context, id, applied, log);
+    }
     RaftConfig config =
         HostSettings.coreConfig(context.options, identity.member(), id, identity.bootEpoch());
     HostedNode raw = new HostedNode(config, log, applied, traces.apply(id));
@@ -232,9 +232,7 @@ public final class GroupStart {
     if (isForeignData
         && context.mode.isStrictForNewGroups()
         && isYoung(core.status().membership())) {
-      Optional.ofNullable(machine.control())
-          .flatMap(MachineControl::settingsControl)
-          .ifPresent(MachineControl.Settings::onImport);
+      Optional.ofNullable(machine.control()).ifPresent(HostedMachine::onImport);
     }
 
     loop.peers().recover(id, log);
@@ -254,33 +252,13 @@ public final class GroupStart {
   }
 
   /** Once for each host. With shards, the first group is the catalog, which has their version. */
-  private static void maybeLogRelease(HostContext context, MachineControl control) {
+  private static void maybeLogRelease(HostContext context, HostedMachine control) {
     if (context.state.reportedRelease.compareAndSet(false, true)) {
       LOG.info(
           "member {} runs Balsa {}, and supports application version {}",
           MemberId.text(context.identity.member().id()),
           BalsaRelease.CURRENT,
           control == null ? 1 : control.supportedVersion());
-    }
-  }
-
-  /**
-   * Refuses to found a group that could never take a command. One of several founders may only have
-   * lost its disk, and will then receive tables that were imported; there the leader decides.
-   */
-  private static void requireWorkingMigrations(long id, MachineControl control, RecoveredLog log)
-      throws IOException {
-    MigrationControl migrations = control == null ? null : control.migrationControl().orElse(null);
-    if (migrations != null
-        && log.lastIndex() == 0
-        && log.snapshot().membership().members().size() == 1
-        && migrations.awaitsFirstRaise()) {
-      String failure = migrations.trialFailure(control.supportedVersion());
-      if (failure != null) {
-        throw new IOException(
-            "cannot found group %s, because its migrations fail: %s. Correct them, and start again"
-                .formatted(id, failure));
-      }
     }
   }
 

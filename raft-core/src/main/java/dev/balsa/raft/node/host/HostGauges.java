@@ -8,10 +8,10 @@ import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.loop.GroupLoop;
+import dev.balsa.raft.node.machine.HostedMachine;
 import dev.balsa.raft.node.metrics.Meters;
 import dev.balsa.raft.node.peers.GroupTable;
 import dev.balsa.raft.node.reconfig.LevelLift;
-import dev.balsa.raft.spi.MachineControl;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
@@ -95,21 +95,21 @@ final class HostGauges {
     meters.groupsLaggingMembers.readFrom(
         running(groups, group -> group.features().outrunsMember()));
     meters.groupsDiverged.readFrom(
-        running(groups, group -> group.features().findings().hasDifference()));
+        running(groups, group -> group.features().typed.findings().hasDifference()));
     meters.groupsOdd.readFrom(
-        running(groups, group -> group.features().findings().odd().contains(self)));
+        running(groups, group -> group.features().typed.findings().odd().contains(self)));
     meters.oddMember.readFrom(
         () ->
             groups.all().stream()
-                .flatMap(group -> group.features().findings().odd().stream())
+                .flatMap(group -> group.features().typed.findings().odd().stream())
                 .min(Long::compareUnsigned)
                 .orElse(0L));
     meters.requestsPending.readFrom(context.gate::count);
     meters.waiters.readFrom(context.waiters::count);
     meters.requestBytesPending.readFrom(context.gate::bytes);
-    meters.sessionsOpen.readFrom(typed(groups, MachineControl::openSessions));
-    meters.sessionTableBytes.readFrom(typed(groups, MachineControl::sessionBytes));
-    meters.sessionTableLiveBytes.readFrom(typed(groups, MachineControl::liveSessionBytes));
+    meters.sessionsOpen.readFrom(typed(groups, HostedMachine::openSessions));
+    meters.sessionTableBytes.readFrom(typed(groups, HostedMachine::sessionBytes));
+    meters.sessionTableLiveBytes.readFrom(typed(groups, HostedMachine::liveSessionBytes));
     meters.groupsSessionTableFilling.readFrom(
         typed(groups, control -> control.sessionTablePercent() >= FILLING_PERCENT ? 1 : 0));
     meters.groupsSessionTableFull.readFrom(
@@ -117,13 +117,13 @@ final class HostGauges {
   }
 
   private static LongSupplier typed(
-      GroupTable<GroupLoop<?>> groups, ToLongFunction<MachineControl> value) {
+      GroupTable<GroupLoop<?>> groups, ToLongFunction<HostedMachine> value) {
     return () ->
         groups.all().stream()
             .filter(group -> !group.isOut())
             .mapToLong(
                 group -> {
-                  MachineControl control = group.features().control;
+                  HostedMachine control = group.features().control;
                   return control == null ? 0 : value.applyAsLong(control);
                 })
             .sum();

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.host;
 
+import dev.balsa.raft.node.machine.HostedMachine;
 import dev.balsa.raft.node.sched.HostLogger;
-import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.lang.ref.ReferenceQueue;
 import java.lang.ref.WeakReference;
@@ -40,7 +40,7 @@ final class MachineReuse {
    * @param mayReplay whether earlier entries may be applied without a snapshot being restored first
    */
   static void check(long group, StateMachine<?> machine, boolean mayReplay) {
-    MachineControl control = machine.machineControl().orElse(null);
+    HostedMachine control = HostedMachine.find(machine).orElse(null);
     boolean isChanged = control != null && control.differsFromInitialState();
     // The control identifies a typed machine also inside a new wrapper.
     FirstStart first = register(control == null ? machine : control, isChanged);

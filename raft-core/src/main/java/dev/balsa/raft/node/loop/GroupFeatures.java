@@ -2,7 +2,6 @@
 package dev.balsa.raft.node.loop;
 
 import dev.balsa.raft.health.FollowerFault;
-import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.health.ReplicaNotes;
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.node.apply.ApplyReporter;
@@ -12,34 +11,24 @@ import dev.balsa.raft.node.apply.GroupRestorer;
 import dev.balsa.raft.node.apply.ParkedReads;
 import dev.balsa.raft.node.apply.WaiterGuard;
 import dev.balsa.raft.node.apply.Waiters;
-import dev.balsa.raft.node.check.OddReplicas;
-import dev.balsa.raft.node.check.StateChecks;
 import dev.balsa.raft.node.context.DatabaseDisk;
 import dev.balsa.raft.node.context.FetchWatch;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHealth;
+import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.control.ApplyBehind;
 import dev.balsa.raft.node.control.ApplyLag;
-import dev.balsa.raft.node.control.EmptyPeerSnapshots;
-import dev.balsa.raft.node.control.FactsRecorder;
-import dev.balsa.raft.node.control.FirstRaise;
-import dev.balsa.raft.node.control.LevelRecorder;
-import dev.balsa.raft.node.control.MemberPolls;
 import dev.balsa.raft.node.control.MemberQueries;
-import dev.balsa.raft.node.control.MigrationPolls;
-import dev.balsa.raft.node.control.ReadClock;
-import dev.balsa.raft.node.control.SettingsRecorder;
-import dev.balsa.raft.node.control.ShapeChecks;
-import dev.balsa.raft.node.control.TimeStamper;
-import dev.balsa.raft.node.control.VersionSnapshot;
-import dev.balsa.raft.node.halting.EntrySkips;
 import dev.balsa.raft.node.halting.SuspensionWatch;
 import dev.balsa.raft.node.leadership.FollowerWatch;
 import dev.balsa.raft.node.leadership.LeaderPin;
 import dev.balsa.raft.node.leadership.LeaderPlacement;
 import dev.balsa.raft.node.leadership.LeaderTerm;
 import dev.balsa.raft.node.leadership.PlacementConfirmation;
+import dev.balsa.raft.node.loop.TypedParts.Slot;
+import dev.balsa.raft.node.machine.HostedMachine;
+import dev.balsa.raft.node.machine.MachineView;
 import dev.balsa.raft.node.peers.GroupSleep;
 import dev.balsa.raft.node.peers.PeerDirectory;
 import dev.balsa.raft.node.peers.PeerGate;
@@ -64,15 +53,15 @@ import dev.balsa.raft.node.snapshot.SnapshotInstall;
 import dev.balsa.raft.node.stale.LogTailCheck;
 import dev.balsa.raft.node.storage.ColdReads;
 import dev.balsa.raft.node.storage.Retries;
-import dev.balsa.raft.spi.CheckControl;
-import dev.balsa.raft.spi.EntrySkipper;
-import dev.balsa.raft.spi.MachineControl;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds one group's parts and connects them. A nullable part exists only for a typed state
- * machine.
+ * Builds one group's parts and connects them. A typed state machine supplies further parts of
+ * its own.
  *
  * <p><b>Threads.</b> Immutable; each part documents its own rules.
  *
@@ -80,17 +69,12 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class GroupFeatures<R> {
-  public final @Nullable MachineControl control;
+  public final @Nullable HostedMachine control;
 
-  public final HealthAccess.Machine machineView;
+  public final MachineView machineView;
 
   public final boolean acceptsRawCommands;
-  public final @Nullable MemberPolls polls;
-  public final @Nullable MigrationPolls migrationPolls;
-  public final @Nullable EntrySkips skips;
-  public final @Nullable StateChecks checks;
-  public final @Nullable FactsRecorder facts;
-  public final OddReplicas odd;
+  public final TypedParts typed;
   public final GroupCaptures captures;
   public final GroupRecovery recovery;
   public final GroupLeases leases;
@@ -121,7 +105,6 @@ public final class GroupFeatures<R> {
   private final GroupHealth health;
   private final DatabaseDisk disk;
   private final OvertakenCalls overtakenCalls;
-  private final @Nullable ReadClock readClock;
 
   GroupFeatures(
       HostContext context,
@@ -148,11 +131,8 @@ public final class GroupFeatures<R> {
     this.leaderTerm = new LeaderTerm(context, loop, this::commit);
     SuspensionWatch suspension =
         new SuspensionWatch(context, loop, core, status::last, leaderTerm, loop::checkEntries);
-    this.polls = control == null ? null : new MemberPolls(context, core, control);
-    MemberPolls timePolls = control != null && control.usesTime() ? polls : null;
     this.health = health;
     this.overtakenCalls = new OvertakenCalls(context, loop);
-    this.readClock = timePolls == null ? null : new ReadClock(context, loop, core, timePolls);
     this.applier =
         new GroupApplier<>(
             context,
@@ -161,12 +141,9 @@ public final class GroupFeatures<R> {
             reporter,
             gates.commands,
             suspension,
-            readClock == null ? () -> 0 : readClock::read,
+            this::readMillis,
             this::onStateChanged);
     GroupRestorer restorer = new GroupRestorer(context, loop, machine, applier);
-    CheckControl checked = control == null ? null : control.checks().orElse(null);
-    this.odd = new OddReplicas(context, loop, core, status::last, checked);
-    snapshots.supply().allowWhile(odd::maySupply);
     SnapshotInstall install =
         new SnapshotInstall(context, loop, core, machine, restorer, snapshots);
     Retries retries = new Retries(context, loop);
@@ -213,130 +190,37 @@ public final class GroupFeatures<R> {
             leaderTerm,
             confirmation,
             snapshots::cannotServe);
-    MachineControl.Settings settings =
-        control == null ? null : control.settingsControl().orElse(null);
-    ShapeChecks shapes = settings == null ? null : new ShapeChecks(loop, core, queries, settings);
-    this.migrationPolls =
-        control == null || control.migrationControl().isEmpty()
-            ? null
-            : new MigrationPolls(context, queries, control);
-    FirstRaise firstRaise =
-        control == null || migrationPolls == null
-            ? null
-            : new FirstRaise(context, loop, core, migrationPolls, control, sleep::onActivity);
-    this.facts =
-        control == null || control.facts().isEmpty()
-            ? null
-            : new FactsRecorder(context, loop, core, queries, control, sleep::onActivity);
-    SettingsRecorder.Hooks hooks =
-        new SettingsRecorder.Hooks(
-            sleep::onActivity, clients::releaseProposals, loop::deliver, firstRaise, facts);
+    RequestInbox requests = loop.requests();
+    this.typed =
+        control instanceof TypedParts.Source source
+            ? source.attach(
+                new TypedParts.Wiring(context, loop, core, status::last, queries, requests, applier, snapshots, suspension, sleep::onActivity, clients::releaseProposals, loop::deliver))
+            : TypedParts.NONE;
+    snapshots.supply().allowWhile(typed::maySupply);
     this.stateReplacement =
         new StateReplacement(context, loop, core, queries, snapshots, repair.state());
-    this.recovery = new GroupRecovery(context, loop, core, snapshots, odd, lag, sleep::onActivity);
+    this.recovery = new GroupRecovery(context, loop, core, snapshots, this::isSelfOdd, lag, sleep::onActivity);
     this.captures = new GroupCaptures(context, loop, core, snapshots, control);
-    RequestInbox requests = loop.requests();
     this.leases = new GroupLeases(context, shared, clients, sleep, requests);
     this.waiters = new Waiters(context, loop, applier.reads(), host.delays());
-    this.checks =
-        checked == null
-            ? null
-            : new StateChecks(context, loop, core, queries, requests, checked, snapshots.views());
-    EntrySkipper skipper = machine.skipper();
-    this.skips =
-        skipper == null
-            ? null
-            : new EntrySkips(
-                context,
-                loop,
-                core,
-                applier,
-                snapshots,
-                skipper,
-                queries,
-                suspension,
-                sleep::onActivity);
-    placement.avoid(odd::isOdd);
+    placement.avoid(typed::isOdd);
     // A new leader knows all findings only when it has searched its log.
-    clients.swap().avoid(peers::runsCatalog, id -> !odd.maySupply() || odd.isOdd(id));
+    clients.swap().avoid(peers::runsCatalog, id -> !typed.maySupply() || typed.isOdd(id));
     placement.leaveWhile(
-        () -> suspension.isLasting() && (skips == null || !skips.isHaltedWithPeers()));
-    LevelRecorder levels =
-        settings == null
-            ? null
-            : new LevelRecorder(core, settings, context.lowestFeatureLevel, sleep::onActivity);
+        () -> suspension.isLasting() && !typed.isHaltedWithPeers());
     this.founding = new GroupFounding(context, peers, core, loop);
     // A new feature adds its line here. Parts are called in this order, and stopped in reverse.
-    this.parts =
-        new PartTable(
-            founding,
-            retries,
-            new LogTailCheck(context, loop, core, loop::deliver),
-            repair,
-            snapshots.trimmer(),
-            snapshots.trimmer().catchUps(),
-            install,
-            snapshots.checkpoints(),
-            snapshots.supply(),
-            snapshots,
-            polls,
-            queries,
-            lag,
-            applyBehind,
-            new ApplyBacklog(context, core, lag, host.log().budget(), snapshots::stateBytes),
-            suspension,
-            skips,
-            stateReplacement,
-            recovery,
-            checks,
-            odd,
-            sleep,
-            followers,
-            shapes,
-            firstRaise,
-            levels,
-            control == null || shapes == null
-                ? null
-                : new SettingsRecorder(context, loop, core, queries, shapes, control, hooks),
-            timePolls == null
-                ? null
-                : new TimeStamper(
-                    context,
-                    loop,
-                    core,
-                    timePolls,
-                    levels,
-                    sleep::onActivity,
-                    clients::releaseProposals),
-            readClock,
-            control == null || (control.supportedVersion() == 1 && facts == null)
-                ? null
-                : new VersionSnapshot(
-                    control, snapshots::onAsk, !context.options.acceptRelease().isEmpty()),
-            control == null || settings == null || facts == null
-                ? null
-                : new EmptyPeerSnapshots(core, control),
-            firstElection,
-            self,
-            events,
-            new PeerUpdates(peers),
-            diskLag,
-            confirmation,
-            clients,
-            new FounderQueries(context, core),
-            new NewGroupCheck(context, peers, core, health.id()),
-            replacement,
-            new ZonePublisher(context, loop, requests),
-            pin,
-            new WaitReport(context, loop, core, gate.warnings(), peers.successors()),
-            placement,
-            new FoundingLevel(context, peers, core, status.last()),
-            new LevelLift(context, health, core),
-            new ParkedReads(context, loop, core, applier.reads()),
-            new WaiterGuard(context, loop, waiters, requests),
-            applier.idleCommits(),
-            leases,
-            leaderTerm);
+    List<GroupPart> all = new ArrayList<>();
+    Collections.addAll(all, founding, retries, new LogTailCheck(context, loop, core, loop::deliver), repair, snapshots.trimmer(), snapshots.trimmer().catchUps(), install, snapshots.checkpoints(), snapshots.supply(), snapshots);
+    all.addAll(typed.at(Slot.POLLS));
+    Collections.addAll(all, queries, lag, applyBehind, new ApplyBacklog(context, core, lag, host.log().budget(), snapshots::stateBytes), suspension);
+    all.addAll(typed.at(Slot.SKIPS));
+    Collections.addAll(all, stateReplacement, recovery);
+    all.addAll(typed.at(Slot.CHECKS));
+    Collections.addAll(all, sleep, followers);
+    all.addAll(typed.at(Slot.RECORDERS));
+    Collections.addAll(all, firstElection, self, events, new PeerUpdates(peers), diskLag, confirmation, clients, new FounderQueries(context, core), new NewGroupCheck(context, peers, core, health.id()), replacement, new ZonePublisher(context, loop, requests), pin, new WaitReport(context, loop, core, gate.warnings(), peers.successors()), placement, new FoundingLevel(context, peers, core, status.last()), new LevelLift(context, health, core), new ParkedReads(context, loop, core, applier.reads()), new WaiterGuard(context, loop, waiters, requests), applier.idleCommits(), leases, leaderTerm);
+    this.parts = new PartTable(all.toArray(GroupPart[]::new));
     applier.start(status.last().membership().founding());
   }
 
@@ -349,19 +233,20 @@ public final class GroupFeatures<R> {
     waiters.onChange();
   }
 
+  private long readMillis() {
+    return typed.readMillis();
+  }
+
+  private boolean isSelfOdd() {
+    return typed.isOdd(status.last().self().id());
+  }
+
   private boolean commit() {
     return applier.commit();
   }
 
   private long anyTarget() {
     return placement.anyTarget();
-  }
-
-  /** What state checks have found. For any thread. */
-  public CheckControl.Findings findings() {
-    return checks == null
-        ? CheckControl.Findings.NONE
-        : checks.findings(status.last().membership());
   }
 
   /** Whether the state machine is so far behind that requests time out. For any thread. */
@@ -371,10 +256,9 @@ public final class GroupFeatures<R> {
 
   /** For any thread. */
   public ReplicaNotes notes() {
-    long leadMillis = readClock == null ? 0 : readClock.leadMillis();
     return new ReplicaNotes(
         health.hasGivenUpRestore(),
-        leadMillis / 1000,
+        typed.clockLeadMillis() / 1000,
         snapshots.unencodable(),
         health.faults().worst(),
         health.databaseNotes().hasForeignReader,

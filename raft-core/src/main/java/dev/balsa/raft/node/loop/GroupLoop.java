@@ -174,7 +174,7 @@ public final class GroupLoop<R> extends TickWheel.Timer
 
   @Override
   public void requireStateToSupply() throws IOException {
-    features.odd.requireNotOdd();
+    features.typed.requireNotOdd();
   }
 
   @Override
@@ -219,7 +219,7 @@ public final class GroupLoop<R> extends TickWheel.Timer
         .condition()
         .with(Limit.STOPPED, isStopped)
         .with(Limit.REMOVED, isRemoved())
-        .with(Limit.ODD, features.odd.refusesCalls())
+        .with(Limit.ODD, features.typed.refusesCalls())
         .with(Limit.DISK_BEHIND, features.diskLag.isBehind())
         .with(Limit.APPLY_BEHIND, features.applyBehind.holds());
   }
@@ -616,9 +616,7 @@ public final class GroupLoop<R> extends TickWheel.Timer
     features.leaderTerm.abort(callbacks);
     features.leases.abort(callbacks);
     features.waiters.abort(callbacks);
-    if (features.checks != null) {
-      features.checks.abort(callbacks);
-    }
+    features.typed.abort(callbacks);
     host.delays().abort(health, callbacks);
     requests.refuseAll(callbacks);
   }

@@ -10,7 +10,6 @@ import dev.balsa.raft.node.RepairStatus.Kind;
 import dev.balsa.raft.node.RepairStatus.Phase;
 import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.raft.node.ReplicaCondition.Use;
-import dev.balsa.raft.node.check.OddReplicas;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
@@ -24,6 +23,7 @@ import dev.balsa.raft.node.snapshot.SnapshotCopy;
 import dev.balsa.raft.spi.SnapshotStore;
 import java.io.IOException;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -50,7 +50,7 @@ public final class GroupRecovery implements GroupPart {
   private final GroupHandle group;
   private final GroupCore core;
   private final GroupSnapshots snapshots;
-  private final OddReplicas odd;
+  private final BooleanSupplier isOdd;
   private final ApplyLag lag;
   private final Runnable wake;
 
@@ -66,14 +66,14 @@ public final class GroupRecovery implements GroupPart {
       GroupHandle group,
       GroupCore core,
       GroupSnapshots snapshots,
-      OddReplicas odd,
+      BooleanSupplier isOdd,
       ApplyLag lag,
       Runnable wake) {
     this.context = context;
     this.group = group;
     this.core = core;
     this.snapshots = snapshots;
-    this.odd = odd;
+    this.isOdd = isOdd;
     this.lag = lag;
     this.wake = wake;
   }
@@ -139,7 +139,7 @@ public final class GroupRecovery implements GroupPart {
 
   /** Whether a state check has named it as odd. */
   public boolean isOdd() {
-    return odd.isSelfOdd();
+    return isOdd.getAsBoolean();
   }
 
   /** Whether its disk is full or stalled, or its state machine is stopped or far behind. */

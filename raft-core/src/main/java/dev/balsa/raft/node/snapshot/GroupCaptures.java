@@ -17,9 +17,9 @@ import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.durable.CheckpointFiles;
 import dev.balsa.raft.node.durable.DurableMachine;
 import dev.balsa.raft.node.durable.Failures;
+import dev.balsa.raft.node.machine.HostedMachine;
 import dev.balsa.raft.node.sched.HostFuture;
 import dev.balsa.raft.node.sched.Task;
-import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.SnapshotStore;
 import java.io.Closeable;
 import java.io.IOException;
@@ -52,7 +52,7 @@ public final class GroupCaptures {
   private final GroupHandle group;
   private final GroupCore core;
   private final GroupSnapshots snapshots;
-  private final @Nullable MachineControl control;
+  private final @Nullable HostedMachine control;
   private final List<Capture> open = new ArrayList<>(0);
   private boolean watchesEnd;
 
@@ -61,7 +61,7 @@ public final class GroupCaptures {
       GroupHandle group,
       GroupCore core,
       GroupSnapshots snapshots,
-      @Nullable MachineControl control) {
+      @Nullable HostedMachine control) {
     this.context = context;
     this.group = group;
     this.core = core;

@@ -23,6 +23,7 @@ import dev.balsa.raft.node.durable.DurableMachine;
 import dev.balsa.raft.node.durable.Flusher;
 import dev.balsa.raft.node.durable.MachineDirectory;
 import dev.balsa.raft.node.durable.Marker;
+import dev.balsa.raft.node.machine.HostedMachine;
 import dev.balsa.raft.node.request.SnapshotAsk;
 import dev.balsa.raft.node.sched.Backoff;
 import dev.balsa.raft.node.sched.HostLogger;
@@ -30,8 +31,6 @@ import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.node.snapshot.SnapshotSchedule.Reason;
 import dev.balsa.raft.node.storage.LogBudget;
 import dev.balsa.raft.node.storage.LogWorker;
-import dev.balsa.raft.spi.CheckControl;
-import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
@@ -287,14 +286,11 @@ public final class GroupSnapshots implements GroupPart {
   /** Whether the state has failed to encode below a level that the log has stated since. */
   private boolean hasNeededFeatureLevel() {
     UnencodableState cause = unencodable;
-    MachineControl control = machine.control();
+    HostedMachine control = machine.control();
     return cause != null
         && cause.remedy == Remedy.FEATURE_LEVEL
         && control != null
-        && control
-            .settingsControl()
-            .filter(settings -> !settings.lacksFeatureLevel(ANY_STRING_IN_STATE.level()))
-            .isPresent();
+        && !control.lacksFeatureLevel(ANY_STRING_IN_STATE.level());
   }
 
   private void takeIfDue() {
@@ -364,8 +360,8 @@ public final class GroupSnapshots implements GroupPart {
       return;
     }
     // It would store a replay that may yet prove to be wrong. The next batch asks again.
-    MachineControl control = machine.control();
-    if (control != null && control.checks().filter(CheckControl::isExpecting).isPresent()) {
+    HostedMachine control = machine.control();
+    if (control != null && control.isComparingWithLastBuild()) {
       return;
     }
     if (!isStateSuspect() && maybeDefer(why)) {
@@ -533,7 +529,7 @@ public final class GroupSnapshots implements GroupPart {
     if (!views.isOnHeap()) {
       return MachineDirectory.dataBytes(context, group.id());
     }
-    MachineControl control = machine.control();
+    HostedMachine control = machine.control();
     return schedule.snapshotBytes() - (control == null ? 0 : control.sessionBytes());
   }
 

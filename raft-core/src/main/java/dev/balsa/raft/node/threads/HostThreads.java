@@ -5,7 +5,7 @@ import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
-import dev.balsa.raft.node.sched.LoopStalls;
+import dev.balsa.raft.node.impl.RunningHost;
 import dev.balsa.raft.node.sched.ReportThreads;
 import dev.balsa.raft.spi.Transport;
 import java.time.Duration;
@@ -58,7 +58,7 @@ public final class HostThreads implements AutoCloseable {
     this.host = host;
     this.name = name;
     this.runners = runners;
-    this.monitor = new LoopMonitor(LoopStalls.of(host), runners);
+    this.monitor = new LoopMonitor(RunningHost.of(host).stalls(), runners);
     this.monitorThread = newThread(monitor, name + "-monitor");
   }
 
@@ -103,7 +103,7 @@ public final class HostThreads implements AutoCloseable {
 
   private static HostThreads start(
       RaftHost host, String name, ScheduledExecutorService loop, boolean ownsLoop) {
-    reportThreads(name + "-report").giveTo(host);
+    RunningHost.of(host).context().reports.use(reportThreads(name + "-report"));
     Watchdog watchdog = new Watchdog(host, name + "-watchdog");
     List<Runner> runners = new ArrayList<>();
     for (Agent agent : host.agents()) {

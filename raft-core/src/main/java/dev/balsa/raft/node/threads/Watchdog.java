@@ -3,6 +3,7 @@ package dev.balsa.raft.node.threads;
 
 import dev.balsa.raft.health.Calls;
 import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.impl.RunningHost;
 import dev.balsa.raft.node.sched.ApplySteps;
 import dev.balsa.raft.node.sched.LoadProgress;
 import java.time.Duration;
@@ -175,7 +176,7 @@ final class Watchdog {
               callback.setDaemon(true);
               return callback;
             });
-    host.abort(cause, callbacks);
+    RunningHost.of(host).abort(cause, callbacks);
     watches.forEach(watch -> watch.runner.stop());
     callbacks.shutdown();
     try {

@@ -2,7 +2,7 @@
 package dev.balsa.raft.service.replay;
 
 import dev.balsa.raft.release.WrongBuildException;
-import dev.balsa.raft.spi.CheckControl.Effects;
+import dev.balsa.raft.service.control.CheckControl.Effects;
 import org.jspecify.annotations.NullMarked;
 
 /**

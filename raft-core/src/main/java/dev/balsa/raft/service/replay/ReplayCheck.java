@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service.replay;
 
-import dev.balsa.raft.spi.CheckControl;
-import dev.balsa.raft.spi.CheckControl.Effects;
+import dev.balsa.raft.service.control.CheckControl;
+import dev.balsa.raft.service.control.CheckControl.Effects;
 import java.time.temporal.Temporal;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -48,7 +48,7 @@ class CorruptionTest {
 
   private void awaitRepaired(Peer peer) {
     cluster.tickUntil(() -> peer.machine.calls.contains("install"));
-    cluster.tickUntil(() -> !peer.node.isRestoring() && peer.node.repairs().isEmpty());
+    cluster.tickUntil(() -> !peer.node.condition().isRestoring() && peer.node.repairs().isEmpty());
     cluster.write(1);
     cluster.awaitCaughtUp(peer);
     assertThat(peer.gauge("groups_corrupt")).isZero();

@@ -12,6 +12,7 @@ import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.Tally;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.MachineContext;
@@ -240,7 +241,7 @@ class DurableRaceTest {
   private CompletableFuture<GroupImage> preemptCapture(DurableCluster cluster) throws Exception {
     DurableCluster.Peer leader = cluster.leader();
     Preemption.Action snapshots = hold(leader, "snapshot");
-    CompletableFuture<GroupImage> capture = leader.node.capture();
+    CompletableFuture<GroupImage> capture = RunningNode.of(leader.node).capture();
     cluster.tickUntil(() -> machineOf(leader).tally.calls.contains("checkpoint"));
     preemption.runToPoint(snapshots);
     return capture;
@@ -275,7 +276,7 @@ class DurableRaceTest {
   void aCopyWhoseFilesAreDeletedByAStopNamesTheStop() throws Exception {
     DurableCluster cluster = start();
     cluster.write(3);
-    try (GroupImage image = cluster.await(cluster.leader().node.capture())) {
+    try (GroupImage image = cluster.await(RunningNode.of(cluster.leader().node).capture())) {
       stopUntilCheckpointsAreDeleted(cluster);
 
       assertThatThrownBy(() -> image.copyTo(FileSink.NONE))

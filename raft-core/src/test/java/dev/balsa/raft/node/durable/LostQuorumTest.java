@@ -17,6 +17,7 @@ import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RecoveryPlan;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.node.ReplicaCondition;
 import dev.balsa.raft.node.Tally;
 import dev.balsa.raft.node.context.Topics;
 import dev.balsa.raft.node.durable.DurableCluster.Peer;
@@ -109,7 +110,7 @@ class LostQuorumTest {
     restart(1, 2, 3);
 
     RecoveryPlan plan = cluster.await(plan(1, 0));
-    assertThat(all).allMatch(peer -> peer.node.isWithdrawn());
+    assertThat(all).allMatch(peer -> peer.node.condition().has(ReplicaCondition.Limit.WITHDRAWN));
     assertThat(plan.warnings()).singleElement().asString().contains("the database of host 2");
     assertThat(cluster.await(plan(1, 1)).warnings())
         .anyMatch(line -> line.startsWith("host 2 has entries"));
@@ -160,7 +161,7 @@ class LostQuorumTest {
     voter.disk = log;
     startWithShard(voter);
     startWithShard(cluster.peer(2));
-    assertThat(voter.node.isWithdrawn()).isTrue();
+    assertThat(voter.node.condition().has(ReplicaCondition.Limit.WITHDRAWN)).isTrue();
 
     Founding founding =
         cluster.await(voter.host.recover(cluster.await(voter.host.planRecovery(2, source))));

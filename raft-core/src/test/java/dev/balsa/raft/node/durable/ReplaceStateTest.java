@@ -7,6 +7,7 @@ import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.Tally;
 import dev.balsa.raft.node.durable.DurableCluster.Peer;
+import dev.balsa.raft.node.impl.RunningNode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -34,7 +35,7 @@ class ReplaceStateTest {
   }
 
   private void awaitReplaced(Peer peer) {
-    cluster.tickUntil(() -> !peer.node.isRestoring() && peer.node.repairs().isEmpty());
+    cluster.tickUntil(() -> !peer.node.condition().isRestoring() && peer.node.repairs().isEmpty());
   }
 
   @ParameterizedTest
@@ -52,8 +53,8 @@ class ReplaceStateTest {
       odd.crash();
       odd.start();
     }
-    assertThat(odd.node.isRestoring()).isTrue();
-    assertThat(odd.node.isCorrupt()).isFalse();
+    assertThat(odd.node.condition().isRestoring()).isTrue();
+    assertThat(RunningNode.of(odd.node).isCorrupt()).isFalse();
     others.forEach(peer -> peer.held.clear());
     awaitReplaced(odd);
     cluster.write(1);
@@ -131,7 +132,7 @@ class ReplaceStateTest {
     assertThat(failureOf(alone.node.replaceState()))
         .isInstanceOf(RefusedException.class)
         .hasMessageContaining("Nothing was changed");
-    assertThat(alone.node.isRestoring()).isFalse();
+    assertThat(alone.node.condition().isRestoring()).isFalse();
     assertThat(alone.files()).containsExactly("identity");
   }
 

@@ -10,6 +10,8 @@ import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.durable.DurableCluster.Peer;
+import dev.balsa.raft.node.impl.RunningHost;
+import dev.balsa.raft.node.impl.RunningNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,14 +36,14 @@ class ReplacedDatabaseTest {
     cluster.write(2);
     Path file = root.resolve("backup.tar");
     try (BackupWriter writer = BackupWriter.to(file);
-        GroupImage image = cluster.await(peer.node.capture())) {
+        GroupImage image = cluster.await(RunningNode.of(peer.node).capture())) {
       writer.add(image);
       writer.finish();
     }
     cluster.write(1);
     Founding next = peer.node.status().membership().founding().successor(peer.compact(), 1);
     cluster.await(peer.host.stopGroup(1));
-    cluster.await(peer.host.restoreGroup(1, Backup.open(file), next));
+    cluster.await(RunningHost.of(peer.host).restoreGroup(1, Backup.open(file), next));
     peer.crash();
     peer.start();
     cluster.tickUntil(() -> peer.machine.commands.size() == 2);

@@ -63,7 +63,7 @@ class UnhelpfulLeaderTest {
     cluster.await(asking.node.restoreFromLeader());
     behind.start();
     cluster.awaitCaughtUp(behind);
-    assertThat(asking.node.isRestoring()).isFalse();
+    assertThat(asking.node.condition().isRestoring()).isFalse();
     cluster.tick(30);
     cluster.write(1);
   }

@@ -4,8 +4,8 @@ package dev.balsa.raft.node.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.RawNode;
 import dev.balsa.raft.contract.MemoryNetwork;
+import dev.balsa.raft.hosted.HostedNode;
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Propose;
@@ -47,8 +47,8 @@ class ProposerTest {
           MemoryNetwork.turnedByHand().transport("a"),
           NodeOptions.DEFAULTS,
           NodeListener.NONE);
-  private final RawNode raw =
-      new RawNode(
+  private final HostedNode raw =
+      new HostedNode(
           RaftConfig.builder(SELF).bootEpoch(1).build(),
           RecoveredLog.fresh(SnapshotMetadata.bootstrap(Members.of("1=a", "2=b").membership())),
           0,

@@ -11,6 +11,7 @@ import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.node.RepairStatus.Phase;
+import dev.balsa.raft.node.ReplicaCondition;
 import dev.balsa.raft.node.Tally;
 import dev.balsa.raft.wal.power.PoweredCluster.Machine;
 import dev.balsa.raft.wal.sim.SimulatedFileSystem;
@@ -304,7 +305,7 @@ class ClusterPowerCutTest {
 
     learner.start();
     cluster.tick(10 * TIMEOUT);
-    assertThat(learner.node.state() == NodeState.FAILED || learner.node.isWithdrawn()).isTrue();
+    assertThat(learner.node.state() == NodeState.FAILED || learner.node.condition().has(ReplicaCondition.Limit.WITHDRAWN)).isTrue();
     assertThat(learner.state.commands()).contains(IN_DOUBT);
     assertThat(learner.files()).noneMatch(name -> name.startsWith("lost-"));
   }

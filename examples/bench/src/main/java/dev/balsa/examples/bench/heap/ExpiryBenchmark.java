@@ -14,6 +14,7 @@ import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Session;
 import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.wal.Wal;
 import java.io.IOException;
@@ -86,7 +87,7 @@ public final class ExpiryBenchmark {
 
   /** Shows whether the table was still full when the timing began, and whether expiry kept up. */
   private void addLiveBytes(String when, StateMachine<?> machine) {
-    long bytes = machine.machineControl().orElseThrow().liveSessionBytes();
+    long bytes = TypedControl.find(machine).orElseThrow().liveSessionBytes();
     figures.add("live rows " + when + ", MB", keys, bytes / 1e6);
   }
 

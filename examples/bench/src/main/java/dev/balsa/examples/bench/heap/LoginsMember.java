@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.bench.heap;
 
+import dev.balsa.raft.node.ReplicaCondition;
 import dev.balsa.examples.bench.measure.BenchException;
 import dev.balsa.examples.bench.measure.Questions;
 import dev.balsa.raft.backup.BackupWriter;
@@ -132,7 +133,7 @@ public final class LoginsMember {
 
   /** Waits until this member has all logins, and returns the time since it began to start. */
   private long verify() throws IOException, InterruptedException {
-    Questions.await("a read", () -> succeeds(node.readIndex()) && !node.isRestoring());
+    Questions.await("a read", () -> succeeds(node.readIndex()) && !node.condition().has(ReplicaCondition.Limit.RESTORING));
     int count = logins().size();
     if (count != entries) {
       throw new BenchException("the member has " + count + " of " + entries + " logins");

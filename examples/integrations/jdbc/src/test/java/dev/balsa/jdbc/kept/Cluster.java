@@ -20,6 +20,7 @@ import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.TypedGroup;
 import dev.balsa.raft.service.TypedMachine;
@@ -160,7 +161,7 @@ final class Cluster implements AutoCloseable {
 
   Backup backUp() throws IOException {
     Path file = directory.resolve("backup.tar.gz");
-    try (GroupImage image = await(node(1).capture());
+    try (GroupImage image = await(RunningNode.of(node(1)).capture());
         BackupWriter writer = BackupWriter.to(file)) {
       writer.add(image);
       writer.finish();

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.service.release.Builds;
 import dev.balsa.raft.service.release.Builds.Build;
 import dev.balsa.raft.simulator.kit.TestMachine;
-import dev.balsa.raft.spi.MachineControl;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -28,8 +28,8 @@ class KeepableTest extends Shops {
     }
   }
 
-  private MachineControl control(Build build) {
-    return machine(build).machineControl().orElseThrow();
+  private TypedControl control(Build build) {
+    return TypedControl.find(machine(build)).orElseThrow();
   }
 
   @Test

@@ -13,6 +13,7 @@ import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.release.ReleaseId;
 import dev.balsa.raft.release.WrongBuildException;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.service.release.Builds.Build;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -135,7 +136,7 @@ class WrongBuildTest extends Shops {
     cluster.join(machine(shop(11)));
     assertThatThrownBy(() -> cluster.node(4).terminated().getNow(null))
         .hasStackTraceContaining("the group runs the release " + hash(first));
-    assertThat(cluster.node(4).machineControl().orElseThrow().nowMillis()).isZero();
+    assertThat(TypedControl.find(cluster.node(4)).orElseThrow().nowMillis()).isZero();
     assertThatThrownBy(() -> cluster.start(4, machine(shop(11))))
         .hasStackTraceContaining("keep-release 1");
 
@@ -407,7 +408,7 @@ class WrongBuildTest extends Shops {
   void theKeptJarsLieBesideTheDatabase() throws IOException {
     begin();
     deploy(second);
-    Object kept = cluster.node(1).machineControl().orElseThrow().earlierReleases().get(0);
+    Object kept = TypedControl.find(cluster.node(1)).orElseThrow().earlierReleases().get(0);
     assertThat(kept.getClass().getResource("Shop.class").toString())
         .contains(cluster.databases(1).resolve("kept-release").toUri().getRawPath());
   }

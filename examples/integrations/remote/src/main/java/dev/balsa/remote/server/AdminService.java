@@ -7,6 +7,7 @@ import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.remote.Authorizer.Action;
 import dev.balsa.remote.RemoteServer;
@@ -308,7 +309,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
     if (!members.isVoter(member) || !isActive) {
       return node.changeMembership(change);
     }
-    return node.unhealthyMembers()
+    return RunningNode.of(node).unhealthyMembers()
         .thenCompose(
             unhealthy -> {
               unhealthy.forEach(

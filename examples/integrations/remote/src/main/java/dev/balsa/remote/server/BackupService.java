@@ -6,6 +6,8 @@ import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupException;
 import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.backup.RestoreOptions;
+import dev.balsa.raft.node.impl.RunningHost;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.TemporaryDirectory;
@@ -92,7 +94,7 @@ final class BackupService extends BackupsGrpc.BackupsImplBase {
   private CompletableFuture<GroupImage> capture(long group) {
     Shards<?, ?, ?> shards = groups.shards();
     return shards == null || group < 0 || group > Shards.CATALOG_GROUP
-        ? groups.node(group).capture()
+        ? RunningNode.of(groups.node(group)).capture()
         : shards.capture(group == 0 ? Shards.CATALOG_GROUP : group);
   }
 
@@ -201,7 +203,7 @@ final class BackupService extends BackupsGrpc.BackupsImplBase {
   }
 
   private TemporaryDirectory uploadDirectory() throws IOException {
-    Path data = Objects.requireNonNull(groups.host()).machineDirectory().orElse(null);
+    Path data = RunningHost.of(Objects.requireNonNull(groups.host())).machineDirectory().orElse(null);
     // A host has none before its first database. The upload would then go to /tmp, which may be
     // small or read-only.
     if (data != null && !Files.isDirectory(data)) {

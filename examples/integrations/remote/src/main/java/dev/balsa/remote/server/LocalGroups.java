@@ -10,6 +10,7 @@ import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RecoveryPlan;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.remote.common.HostNames;
 import java.security.SecureRandom;
@@ -125,6 +126,6 @@ public record LocalGroups(
 
   /** The client address of the group's leader, unless that is this host or unknown. */
   String otherLeader(RaftNode<?> node) {
-    return node.servingTerm() != 0 ? "" : hosts().clientAddress(node.status().leader()).orElse("");
+    return RunningNode.of(node).servingTerm() != 0 ? "" : hosts().clientAddress(node.status().leader()).orElse("");
   }
 }

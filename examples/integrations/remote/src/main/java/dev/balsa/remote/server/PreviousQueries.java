@@ -2,8 +2,8 @@
 package dev.balsa.remote.server;
 
 import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.service.release.KeptRelease;
-import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.Report;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.remote.Protocol;
@@ -92,7 +92,7 @@ public final class PreviousQueries<M, Q, A> implements QueryHandler<M, Q, A> {
   /** Null if this release answers. */
   private @Nullable Call callOf(M machine, Q query) {
     requireKeepable(machine.getClass());
-    MachineControl control = ((StateMachine<?>) machine).machineControl().orElseThrow();
+    TypedControl control = TypedControl.find(((StateMachine<?>) machine)).orElseThrow();
     int version = control.version();
     if (version == control.supportedVersion()
         || control.earlierReleases().isEmpty()

@@ -11,6 +11,7 @@ import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.node.StateCheck;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.service.GroupSettings;
 import dev.balsa.raft.shard.HostInfo;
 import dev.balsa.raft.shard.ShardInfo;
@@ -117,12 +118,12 @@ final class Reports {
                 status.diskStalled() ? "disk stalled" : "",
                 status.snapshotFailures() > 0 ? "snapshots fail" : "",
                 halted > 0 ? "halted at index " + halted : "",
-                node.isReopening() ? "reopening its database" : "",
-                node.isCorrupt() ? "database corrupt" : "",
-                node.isRestoring() ? "waiting for a peer's state" : "",
+                node.condition().isReopening() ? "reopening its database" : "",
+                RunningNode.of(node).isCorrupt() ? "database corrupt" : "",
+                node.condition().isRestoring() ? "waiting for a peer's state" : "",
                 progress,
                 node.oddMembers().contains(self) ? "state differs from the majority" : "",
-                node.undecidedMembers().contains(self) ? "state differs from a peer's" : "",
+                RunningNode.of(node).undecidedMembers().contains(self) ? "state differs from a peer's" : "",
                 SessionTables.isFull(node) ? "session table full" : "",
                 status.foundingConflict())
             .filter(problem -> !problem.isEmpty())
@@ -144,7 +145,7 @@ final class Reports {
         .setStrict(GroupSettings.of(node).isStrict())
         .setHaltedIndex(halted)
         .setOdd(node.oddMembers().contains(self))
-        .setRestoring(node.isRestoring() || !progress.isEmpty())
+        .setRestoring(node.condition().isRestoring() || !progress.isEmpty())
         .build();
   }
 

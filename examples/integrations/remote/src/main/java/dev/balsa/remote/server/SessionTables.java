@@ -6,7 +6,7 @@ import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedClient;
-import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.remote.proto.SessionTableLimits;
 import dev.balsa.remote.proto.SessionTableReport;
 import java.time.Duration;
@@ -20,15 +20,15 @@ final class SessionTables {
   private SessionTables() {}
 
   static boolean isFull(RaftNode<?> node) {
-    return node.machineControl().filter(MachineControl::isSessionTableFull).isPresent();
+    return TypedControl.find(node).filter(TypedControl::isSessionTableFull).isPresent();
   }
 
   static Optional<SessionTableReport> report(RaftNode<?> node) {
     return SessionLimits.of(node)
-        .flatMap(limits -> node.machineControl().map(control -> report(control, limits)));
+        .flatMap(limits -> TypedControl.find(node).map(control -> report(control, limits)));
   }
 
-  private static SessionTableReport report(MachineControl control, SessionLimits limits) {
+  private static SessionTableReport report(TypedControl control, SessionLimits limits) {
     return SessionTableReport.newBuilder()
         .setSessions(control.openSessions())
         .setBytes(control.sessionBytes())

@@ -2,9 +2,9 @@
 package dev.balsa.remote.server;
 
 import dev.balsa.raft.health.Calls;
-import dev.balsa.raft.health.HealthAccess;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.query.AdminSql;
 import dev.balsa.raft.spi.Report;
 import dev.balsa.remote.proto.SqlAnswer;
@@ -21,18 +21,18 @@ import org.jspecify.annotations.NullMarked;
 final class SqlCall implements Calls.ForOperator<Report<AdminSql.Answer>>, Calls.Wrapper {
   private static final int DEFAULT_ROWS = 1000;
 
-  private final RaftNode<?> node;
+  private final RunningNode<?> node;
   private final SqlRequest request;
   private final int maxBytes;
   private final AdminSql.Source source;
   private volatile long index;
 
   SqlCall(RaftNode<?> node, SqlRequest request, int maxBytes) {
-    this.node = node;
+    this.node = RunningNode.of(node);
     this.request = request;
     this.maxBytes = maxBytes;
     this.source =
-        AdminSql.sourceOf(HealthAccess.machineOf(node).stateMachine())
+        AdminSql.sourceOf(RunningNode.of(node).machine().stateMachine())
             .orElseThrow(
                 () ->
                     new IllegalArgumentException(
@@ -73,7 +73,7 @@ final class SqlCall implements Calls.ForOperator<Report<AdminSql.Answer>>, Calls
 
   @Override
   public Report<AdminSql.Answer> get() {
-    index = HealthAccess.machineOf(node).appliedIndex().getAsLong();
+    index = node.machine().appliedIndex().getAsLong();
     int maxRows = request.getMaxRows() == 0 ? DEFAULT_ROWS : request.getMaxRows();
     return source.report(request.getStatement(), maxRows, maxBytes);
   }

@@ -3,6 +3,7 @@ package dev.balsa.remote.races;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.TypedGroup;
 import dev.balsa.remote.races.IdMachine.Add;
@@ -70,7 +71,7 @@ final class GroupCalls {
 
   @CanIgnoreReturnValue
   CompletableFuture<?> capture(RaftNode<?> node) {
-    var capture = node.capture();
+    var capture = RunningNode.of(node).capture();
     var _ =
         capture.thenAccept(
             image -> {

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.balsa.raft.node.HaltedEntry;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.remote.RemoteClient;
 import dev.balsa.remote.RemoteFixture;
 import java.time.Duration;
@@ -39,7 +40,7 @@ class HaltedGroupTest extends RemoteFixture {
     var machine = isSharded ? first.shards.replica(1).get().machine() : first.machine;
     node(1).read(() -> machine.total = Long.MAX_VALUE).get();
     assertThat(client.propose(shard, 1L).get().result()).isEqualTo(2);
-    await(() -> node(1).haltScope().orElse(null) == HaltedEntry.Scope.REPLICA);
+    await(() -> RunningNode.of(node(1)).haltScope().orElse(null) == HaltedEntry.Scope.REPLICA);
     assertThat(client(first.address).query(shard, "total").get()).isEqualTo(2);
 
     assertUnknown(client.propose(shard, Long.MAX_VALUE), "HALTED");

@@ -8,6 +8,7 @@ import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.ReplicaCondition.Use;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.spi.LogEngine;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -193,7 +194,7 @@ final class BackupAgent {
     long self = node.self().id();
     LOG.info("member {} has written and verified the backup {}", self, folder.fileOf(part));
     Optional<Path> oldestReached = reach.update(folder);
-    if (node.oddMembers().contains(self) || node.undecidedMembers().contains(self)) {
+    if (node.oddMembers().contains(self) || RunningNode.of(node).undecidedMembers().contains(self)) {
       // The older backups may be the only correct ones.
       LOG.warn("member {} deletes no backups while replicas differ; run balsa-admin status", self);
     } else {

@@ -6,6 +6,7 @@ import dev.balsa.raft.backup.BackupPart;
 import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningHost;
 import dev.balsa.raft.spi.DataFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -45,7 +46,7 @@ record BackupFolder(Path path) {
    */
   static BackupFolder of(Path root, RaftNode<?> node) {
     Founding founding = node.status().membership().founding();
-    long id = founding.isNone() ? node.host().clusterId() : founding.id();
+    long id = founding.isNone() ? RunningHost.of(node.host()).clusterId() : founding.id();
     String name = "founding-%016x-%s-member-%s".formatted(id, founding.index(), node.self().id());
     return new BackupFolder(root.resolve(name));
   }

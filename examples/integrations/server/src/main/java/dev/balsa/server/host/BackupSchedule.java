@@ -8,6 +8,7 @@ import static dev.balsa.server.settings.Setting.WAL_SEGMENT_BYTES;
 import dev.balsa.raft.node.Metric;
 import dev.balsa.raft.node.MetricVisitor;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.spi.LogDirectory;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.server.settings.Settings;
@@ -53,7 +54,7 @@ public final class BackupSchedule implements AutoCloseable {
 
   void start(RaftNode<?> node) {
     if (plan != null) {
-      BackupAgent started = new BackupAgent(node, log, plan, space, node.clock());
+      BackupAgent started = new BackupAgent(node, log, plan, space, RunningNode.of(node).clock());
       agent = started;
       long pollMillis = Math.min(1000, plan.intervalMillis() / 10);
       var _ = timer.scheduleWithFixedDelay(started::poll, 0, pollMillis, TimeUnit.MILLISECONDS);

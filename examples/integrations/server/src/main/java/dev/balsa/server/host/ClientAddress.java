@@ -4,6 +4,7 @@ package dev.balsa.server.host;
 import dev.balsa.raft.health.Calls;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningNode;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -34,7 +35,7 @@ final class ClientAddress {
                 (stored, failure) -> {
                   if (failure != null) {
                     var unusedRetry =
-                        node.afterInternal(INTERVAL).thenRun(() -> publish(node, address));
+                        RunningNode.of(node).afterInternal(INTERVAL).thenRun(() -> publish(node, address));
                   }
                 });
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.server.host;
 
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.diagnosis.Diagnosis;
 import dev.balsa.raft.diagnosis.HostReport;
 import dev.balsa.raft.diagnosis.Problem;
@@ -84,8 +85,8 @@ public final class HostHealth {
   public Report report() {
     List<RaftNode<?>> nodes = nodes();
     List<Long> failed = failed();
-    List<Long> reopening = ids(nodes, RaftNode::isReopening);
-    List<Long> corrupt = ids(nodes, RaftNode::isCorrupt);
+    List<Long> reopening = ids(nodes, node -> node.condition().isReopening());
+    List<Long> corrupt = ids(nodes, node -> RunningNode.of(node).isCorrupt());
     Set<Long> pending = shards == null ? Set.of() : shards.pendingReplicas();
     Map<Long, String> problems = problems();
     Map<String, Object> details = new LinkedHashMap<>();

@@ -11,6 +11,7 @@ import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.service.SumMachine;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.testkit.Directories;
@@ -548,7 +549,7 @@ class BackupAgentTest {
     awaitServed(
         () ->
             members.stream()
-                .filter(each -> each.node.servingTerm() != 0)
+                .filter(each -> RunningNode.of(each.node).servingTerm() != 0)
                 .findFirst()
                 .orElse(members.get(0))
                 .node
@@ -607,7 +608,7 @@ class BackupAgentTest {
     await(
         () -> {
           checkState();
-          return member.node.undecidedMembers().contains(3L);
+          return RunningNode.of(member.node).undecidedMembers().contains(3L);
         });
     Path doubtful = member.backUp();
     assertThat(member.files()).hasSize(3).containsAll(good);

@@ -3,10 +3,10 @@ package dev.balsa.raft.simulator.cluster;
 
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.lint.Warnings;
 import dev.balsa.raft.simulator.time.SeededRandom;
-import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.util.ArrayDeque;
 import java.util.Collections;
@@ -94,9 +94,8 @@ public final class Rollout<R> {
   public StateMachine<R> newMachine() {
     StateMachine<R> machine = deployed.machines().get();
     if (firstVersion > 0) {
-      machine
-          .machineControl()
-          .flatMap(MachineControl::migrationControl)
+      TypedControl.find(machine)
+          .map(TypedControl::migrationControl)
           .orElseThrow()
           .limitFirstRaise(firstVersion);
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.cluster;
 
+import java.util.concurrent.atomic.AtomicReference;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.DeletionRefusedException;
@@ -218,35 +219,38 @@ final class ShardReplica {
 
   void start(boolean isReadmission) {
     ShardState state = new ShardState(safety, member::isRunning);
-    DurableShardMachine durable =
-        isDurable
-            ? new DurableShardMachine(
+    AtomicReference<TypedMachine<Long, Long>> built = new AtomicReference<>();
+    isSilent = false;
+    stored = isDeleted() ? Stored.UNKNOWN : stored;
+    wasReadmitted |= isReadmission;
+    call(
+        wasReadmitted ? "rejoin" : "start",
+        host -> {
+          // Inside the process, so that .ci/mixed constructs it as that process's release.
+          built.set(newMachine(state));
+          return wasReadmitted
+              ? host.rejoinAsync(group, built.get(), founders)
+              : host.groupAsync(group, built.get(), founders);
+        },
+        node -> {
+          TypedMachine<Long, Long> machine = built.get();
+          run =
+              new Run(node, state, TypedClient.of(Codec.LONG, node), TypedGroup.of(node, machine));
+          database = machine instanceof DurableShardMachine durable ? durable : null;
+          stored = Stored.LOG;
+          world.network().staleReplies().replay(group, member.id());
+        });
+  }
+
+  private TypedMachine<Long, Long> newMachine(ShardState state) {
+    return isDurable ? new DurableShardMachine(
                 state,
                 safety,
                 member,
                 chance,
                 paddingBytes,
                 () -> world.isOpen() && world.focus() == Focus.DURABLE,
-                () -> onCheckpoint.accept(this))
-            : null;
-    TypedMachine<Long, Long> machine =
-        durable == null ? new ShardMachine(state, paddingBytes) : durable;
-    isSilent = false;
-    stored = isDeleted() ? Stored.UNKNOWN : stored;
-    wasReadmitted |= isReadmission;
-    call(
-        wasReadmitted ? "rejoin" : "start",
-        host ->
-            wasReadmitted
-                ? host.rejoinAsync(group, machine, founders)
-                : host.groupAsync(group, machine, founders),
-        node -> {
-          run =
-              new Run(node, state, TypedClient.of(Codec.LONG, node), TypedGroup.of(node, machine));
-          database = durable;
-          stored = Stored.LOG;
-          world.network().staleReplies().replay(group, member.id());
-        });
+                () -> onCheckpoint.accept(this)) : new ShardMachine(state, paddingBytes);
   }
 
   void stop() {

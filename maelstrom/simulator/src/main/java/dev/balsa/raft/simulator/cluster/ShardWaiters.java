@@ -5,6 +5,8 @@ import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.node.ReplicaCondition;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.client.Requests;
 import dev.balsa.raft.simulator.host.HostProcess;
@@ -102,7 +104,7 @@ final class ShardWaiters {
     }
 
     private long nanos() {
-      return ((HostProcess.WorkClock) node.clock()).clock().nanos();
+      return ((HostProcess.WorkClock) RunningNode.of(node).clock()).clock().nanos();
     }
 
     private boolean accepts(long count) {
@@ -175,9 +177,9 @@ final class ShardWaiters {
     private void checkParked() {
       boolean serves =
           node.state() != NodeState.FAILED
-              && !node.isWithdrawn()
-              && !node.isRestoring()
-              && !node.isReopening();
+              && !node.condition().has(ReplicaCondition.Limit.WITHDRAWN)
+              && !node.condition().isRestoring()
+              && !node.condition().isReopening();
       probesWhileDue = !serves || run.state().count() >= target ? probesWhileDue + 1 : 0;
       safety.require(
           probesWhileDue <= GRACE_PROBES,

@@ -6,6 +6,8 @@ import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningNode;
+import dev.balsa.raft.node.machine.CheckedEntry;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.RejectedException;
@@ -14,6 +16,8 @@ import dev.balsa.raft.service.Timed;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.service.control.MigrationControl;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.simulator.TypedSimulation;
 import dev.balsa.raft.simulator.lint.CallScan;
 import dev.balsa.raft.simulator.lint.Warnings;
@@ -23,9 +27,6 @@ import dev.balsa.raft.simulator.service.Reference;
 import dev.balsa.raft.simulator.service.ResultTypes;
 import dev.balsa.raft.simulator.service.SharingCheck;
 import dev.balsa.raft.simulator.service.TemporaryDirectory;
-import dev.balsa.raft.spi.MachineControl;
-import dev.balsa.raft.spi.MachineControl.CheckedEntry;
-import dev.balsa.raft.spi.MigrationControl;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
@@ -160,7 +161,7 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
   }
 
   private static <M extends TypedMachine<?, ?>> M limitToPreviousRelease(M machine) {
-    MachineControl control = machine.machineControl().orElseThrow();
+    TypedControl control = TypedControl.find(machine).orElseThrow();
     if (control.earlierReleases().isEmpty()) {
       Reference.close(machine);
       throw new IllegalArgumentException(
@@ -168,8 +169,8 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
               .formatted(machine.getClass().getName()));
     }
     var previous = (StateMachine<?>) control.earlierReleases().get(0);
-    int version = previous.machineControl().orElseThrow().supportedVersion();
-    control.migrationControl().orElseThrow().limitFirstRaise(version);
+    int version = TypedControl.find(previous).orElseThrow().supportedVersion();
+    control.migrationControl().limitFirstRaise(version);
     return machine;
   }
 
@@ -409,12 +410,12 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
    */
   private long fireDeadlines() {
     requireNoFailure();
-    MachineControl control = running().machine().machineControl().orElseThrow();
+    TypedControl control = TypedControl.find(running().machine()).orElseThrow();
     long fired = Long.MIN_VALUE;
     while (control.deadlineMillis() <= clock.epochMillis() && control.deadlineMillis() > fired) {
       fired = control.deadlineMillis();
       // This entry adds no time. As before any proposal, the leader first logs its own clock.
-      await(node().proposeChecked(CheckedEntry.of(control.exactTimeEntry(0, 0))));
+      await(RunningNode.of(node()).proposeChecked(CheckedEntry.of(control.exactTimeEntry(0, 0))));
     }
     return clock.nanosAt(control.deadlineMillis());
   }
@@ -459,7 +460,7 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
   }
 
   private MigrationControl migrations() {
-    return node().machineControl().flatMap(MachineControl::migrationControl).orElseThrow();
+    return TypedControl.find(node()).map(TypedControl::migrationControl).orElseThrow();
   }
 
   /**
@@ -473,7 +474,7 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
    * @throws IllegalArgumentException if the machine does not support the version
    */
   public void raiseVersion(int version) {
-    int supported = node().machineControl().orElseThrow().supportedVersion();
+    int supported = TypedControl.find(node()).orElseThrow().supportedVersion();
     if (version > supported) {
       throw new IllegalArgumentException(
           "the machine supports version %s, not %s; restart with newer code"
@@ -565,7 +566,7 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
       StateMachine<Applied<R>> hosted = twin == null ? machine : twin.observe(machine, machines);
       RaftNode<Applied<R>> node = runner.host.group(1, hosted, Members.of("1=test:1"));
       runner.host.start();
-      MachineControl control = machine.machineControl().orElseThrow();
+      TypedControl control = TypedControl.find(machine).orElseThrow();
       return new Run<>(
           runner, node, machine, new SharingCheck(control, warnings::add, warnings::note));
     } catch (IOException | RuntimeException | Error e) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.lint;
 
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.simulator.lint.ClassFile.Call;
 import dev.balsa.raft.simulator.lint.ClassFile.Method;
 import dev.balsa.raft.simulator.lint.ClassFile.Target;
@@ -89,7 +90,7 @@ public final class CallScan {
   public static void scan(Object machine, Warnings warnings) {
     scanRelease(machine, warnings);
     if (machine instanceof StateMachine<?> owner && KeptJar.versionIn(owner) == 0) {
-      owner.machineControl().stream()
+      TypedControl.find(owner).stream()
           .flatMap(control -> control.earlierReleases().stream())
           .forEach(copy -> scanRelease(copy, warnings));
     }

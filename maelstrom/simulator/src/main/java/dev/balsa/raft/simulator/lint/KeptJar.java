@@ -2,7 +2,7 @@
 package dev.balsa.raft.simulator.lint;
 
 import dev.balsa.raft.service.TypedMachine;
-import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
@@ -14,23 +14,22 @@ public final class KeptJar {
 
   /** The version of the kept release; 0 in a first release, and with a source copy. */
   public static int versionIn(StateMachine<?> machine) {
-    return machine
-        .machineControl()
-        .filter(MachineControl::hasKeptRelease)
-        .flatMap(control -> ((StateMachine<?>) control.earlierReleases().get(0)).machineControl())
-        .map(MachineControl::supportedVersion)
+    return TypedControl.find(machine)
+        .filter(TypedControl::hasKeptRelease)
+        .flatMap(control -> TypedControl.find((StateMachine<?>) control.earlierReleases().get(0)))
+        .map(TypedControl::supportedVersion)
         .orElse(0);
   }
 
   /** Whether the machine has a kept release, and its group has not been raised above that. */
   public static boolean isBeforeRaise(StateMachine<?> machine) {
     int kept = versionIn(machine);
-    return kept > 0 && machine.machineControl().orElseThrow().version() <= kept;
+    return kept > 0 && TypedControl.find(machine).orElseThrow().version() <= kept;
   }
 
   /** An unused machine of this one's kept release, as a member with the deployed jar runs it. */
   public static TypedMachine<?, ?> newMachineOf(StateMachine<?> machine) {
     return (TypedMachine<?, ?>)
-        Objects.requireNonNull(machine.machineControl().orElseThrow().newKeptMachine());
+        Objects.requireNonNull(TypedControl.find(machine).orElseThrow().newKeptMachine());
   }
 }

@@ -3,10 +3,10 @@ package dev.balsa.raft.simulator.lint;
 
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Since;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shaped;
 import dev.balsa.raft.service.shape.Shapes;
-import dev.balsa.raft.spi.MachineControl;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -23,14 +23,14 @@ public final class SinceScan {
   }
 
   /** Scans the machine's results and state, and the codecs from which requests are derived. */
-  public static void scan(MachineControl control, List<Codec<?>> requests, Warnings warnings) {
+  public static void scan(TypedControl control, List<Codec<?>> requests, Warnings warnings) {
     SinceScan scan = new SinceScan(control.supportedVersion(), warnings);
     for (Codec<?> codec : requests) {
       if (codec instanceof Shaped shaped) {
         scan.visit(shaped.shape(), shaped);
       }
     }
-    if (control.settingsControl().orElse(null) instanceof Shapes.Source source) {
+    if (control.settingsControl() instanceof Shapes.Source source) {
       scan.visit(source.ownShapes().results(), null);
       scan.visit(source.ownShapes().state(), null);
     }

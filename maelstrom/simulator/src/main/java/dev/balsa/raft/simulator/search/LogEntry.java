@@ -2,7 +2,7 @@
 package dev.balsa.raft.simulator.search;
 
 import dev.balsa.raft.service.TypedMachine;
-import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.service.control.TypedControl;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -31,9 +31,9 @@ public record LogEntry(long index, byte[] bytes, @Nullable Draw<?> draw) {
   }
 
   /** Whether the group refuses this command, because the copy that runs now cannot decode it. */
-  public static boolean isRefusedForCopy(MachineControl control, byte[] command) {
+  public static boolean isRefusedForCopy(TypedControl control, byte[] command) {
     return control.earlierReleases().stream()
-        .map(copy -> ((TypedMachine<?, ?>) copy).machineControl().orElseThrow())
+        .map(copy -> TypedControl.find(((TypedMachine<?, ?>) copy)).orElseThrow())
         .anyMatch(copy -> control.version() <= copy.supportedVersion() && !copy.canDecode(command));
   }
 
@@ -41,13 +41,13 @@ public record LogEntry(long index, byte[] bytes, @Nullable Draw<?> draw) {
     return ByteBuffer.wrap(bytes).getShort() == PLAIN;
   }
 
-  public Kind kind(MachineControl control) {
+  public Kind kind(TypedControl control) {
     if (isPlain()) {
       return Kind.COMMAND;
     }
-    var skipper = control.skipper().orElseThrow();
+    var skipper = control.skipper();
     String text = skipper.describe(bytes);
-    if (text == null || control.migrationControl().orElseThrow().isMigration(bytes)) {
+    if (text == null || control.migrationControl().isMigration(bytes)) {
       return Kind.OTHER;
     }
     return text.equals(skipper.describe(control.timeEntry(0, 0))) ? Kind.TIME : Kind.COMMAND;

@@ -5,11 +5,11 @@ import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.Since;
 import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.service.ResultTypes;
 import dev.balsa.raft.simulator.service.Values;
 import dev.balsa.raft.simulator.time.Payloads;
-import dev.balsa.raft.spi.MachineControl;
 import java.util.Arrays;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +57,7 @@ public record QueryDraw<M>(
     if (request == null || !(machine instanceof TypedMachine<?, ?> typed)) {
       return false;
     }
-    MachineControl control = typed.machineControl().orElseThrow();
+    TypedControl control = TypedControl.find(typed).orElseThrow();
     int needed = requiredVersion(request);
     return control.version() < needed && needed <= control.supportedVersion();
   }

@@ -4,12 +4,12 @@ package dev.balsa.raft.simulator.search;
 import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.service.Versioned;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.simulator.lint.Warning;
 import dev.balsa.raft.simulator.lint.Warnings;
 import dev.balsa.raft.simulator.service.SqlTables;
 import dev.balsa.raft.simulator.service.SqlTables.Column;
 import dev.balsa.raft.simulator.service.SqlTables.Index;
-import dev.balsa.raft.spi.MachineControl;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +35,7 @@ final class RebuildCheck {
 
   /** Runs the raise to this version, and compares the rebuilt tables before and after it. */
   void watch(TypedMachine<?, ?> machine, int target, Runnable raise) {
-    MachineControl control = machine.machineControl().orElseThrow();
+    TypedControl control = TypedControl.find(machine).orElseThrow();
     List<Migration> due =
         (machine instanceof Versioned versioned ? versioned.migrations() : List.<Migration>of())
             .stream()

@@ -6,6 +6,7 @@ import static java.util.stream.Collectors.joining;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.Timed;
 import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.lint.Warning;
@@ -24,7 +25,6 @@ import dev.balsa.raft.simulator.service.Twin;
 import dev.balsa.raft.simulator.service.Values;
 import dev.balsa.raft.simulator.service.VersionAdvice;
 import dev.balsa.raft.simulator.time.SeededRandom;
-import dev.balsa.raft.spi.MachineControl;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -68,7 +68,7 @@ final class Replay<R, M extends TypedMachine<?, R>> implements AutoCloseable {
       boolean hasFiredDeadline) {}
 
   final M machine;
-  final MachineControl control;
+  final TypedControl control;
   final List<Step> steps = new ArrayList<>();
   final EarlierResults earlier;
   @Nullable Failure failure;
@@ -93,7 +93,7 @@ final class Replay<R, M extends TypedMachine<?, R>> implements AutoCloseable {
     this.checksReads = checksReads;
     this.spec = spec;
     this.machine = spec.machines().get();
-    this.control = machine.machineControl().orElseThrow();
+    this.control = TypedControl.find(machine).orElseThrow();
     this.earlier = new EarlierResults(control::nowMillis);
     this.reference = new Reference<>(machine);
     this.usesTwin = wantsTwin && isOnHeap();
@@ -275,7 +275,7 @@ final class Replay<R, M extends TypedMachine<?, R>> implements AutoCloseable {
   }
 
   private void checkMigration() {
-    String refusal = control.migrationControl().orElseThrow().refusal();
+    String refusal = control.migrationControl().refusal();
     if (refusal == null) {
       return;
     }

@@ -4,12 +4,13 @@ package dev.balsa.raft.simulator.search;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.service.control.SettingsControl;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.simulator.lint.SinceScan;
 import dev.balsa.raft.simulator.lint.Warning;
 import dev.balsa.raft.simulator.service.Outcome;
 import dev.balsa.raft.simulator.service.Twin;
 import dev.balsa.raft.simulator.time.SeededRandom;
-import dev.balsa.raft.spi.MachineControl;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -249,9 +250,9 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
   /** Appends what the leader of a new strict group appends before the first command. */
   private void start(Replay<R, M> replay, boolean hasPast, SeededRandom chance) {
     OldRelease<?, ?> older = spec.older();
-    MachineControl control = replay.control;
+    TypedControl control = replay.control;
     int version =
-        control.migrationControl().orElseThrow().awaitsFirstRaise()
+        control.migrationControl().awaitsFirstRaise()
             ? control.supportedVersion()
             : spec.oldestVersion();
     if (hasPast) {
@@ -260,10 +261,10 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
           spec.oldestVersion() == 0 ? highest : (int) chance.between(spec.oldestVersion(), highest);
       replay.upgradeAt(Long.MAX_VALUE);
     }
-    MachineControl founder = replay.upgrade == null ? control : replay.upgrade.control();
+    TypedControl founder = replay.upgrade == null ? control : replay.upgrade.control();
     boolean lacksFirstRelease = control.oldestRunnableVersion() > 1;
     if (lacksFirstRelease) {
-      replay.append(control.migrationControl().orElseThrow().newGroupEntry());
+      replay.append(control.migrationControl().newGroupEntry());
     }
     recordSettings(replay, founder);
     if (control.usesTime()) {
@@ -280,8 +281,8 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
     }
   }
 
-  private void recordSettings(Replay<R, M> replay, MachineControl leader) {
-    MachineControl.Settings settings = leader.settingsControl().orElseThrow();
+  private void recordSettings(Replay<R, M> replay, TypedControl leader) {
+    SettingsControl settings = leader.settingsControl();
     if (settings.lacksFeatureLevel(RaftHost.supportedFeatureLevel())) {
       replay.append(settings.featureLevelEntry(RaftHost.supportedFeatureLevel()));
     }
@@ -312,7 +313,7 @@ public final class Search<C, R, M extends TypedMachine<C, R>> {
   }
 
   /** Ends just before the next deadline, at it, past it as after an outage, or anywhere. */
-  private static long drawWaitMillis(MachineControl control, long maxMillis, SeededRandom chance) {
+  private static long drawWaitMillis(TypedControl control, long maxMillis, SeededRandom chance) {
     long any = chance.logUniform(1, maxMillis);
     long untilDeadline = control.deadlineMillis() - control.nowMillis();
     if (untilDeadline < 1 || untilDeadline > MAX_DEADLINE_MILLIS) {

@@ -61,7 +61,6 @@ public final class StepText {
       } else if (replay
           .control
           .migrationControl()
-          .orElseThrow()
           .isMigration(step.entry().bytes())) {
         lines.add(Payloads.describeEntry(replay.machine, step.entry().bytes()) + end);
       }

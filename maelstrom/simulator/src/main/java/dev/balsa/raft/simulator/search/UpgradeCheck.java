@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator.search;
 
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.service.Answers;
 import dev.balsa.raft.simulator.service.Outcome;
@@ -14,7 +15,6 @@ import dev.balsa.raft.simulator.service.Values;
 import dev.balsa.raft.simulator.service.VersionAdvice;
 import dev.balsa.raft.simulator.time.Payloads;
 import dev.balsa.raft.spi.DurableStateMachine;
-import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -53,8 +53,8 @@ final class UpgradeCheck<R, M extends TypedMachine<?, R>> implements AutoCloseab
     this.beside = new Reference<>((TypedMachine<?, R>) release.machines().get());
   }
 
-  MachineControl control() {
-    return beside.machine().machineControl().orElseThrow();
+  TypedControl control() {
+    return TypedControl.find(beside.machine()).orElseThrow();
   }
 
   /** A group refuses a command for as long as one of its members cannot decode it. */
@@ -97,7 +97,7 @@ final class UpgradeCheck<R, M extends TypedMachine<?, R>> implements AutoCloseab
 
   private static Optional<Object> answer(
       TypedMachine<?, ?> machine, Callable<@Nullable Object> query) {
-    MachineControl control = machine.machineControl().orElseThrow();
+    TypedControl control = TypedControl.find(machine).orElseThrow();
     List<Optional<Object>> answers = new ArrayList<>();
     control.runReads(
         control.nowMillis(),
@@ -169,7 +169,7 @@ final class UpgradeCheck<R, M extends TypedMachine<?, R>> implements AutoCloseab
     }
     boolean hasEqualVersions =
         release.version() > 1
-            && release.version() == current.machineControl().orElseThrow().supportedVersion();
+            && release.version() == TypedControl.find(current).orElseThrow().supportedVersion();
     return VersionAdvice.ofDifference(current)
         + (hasEqualVersions
             ? "\n  both releases support version "

@@ -2,6 +2,7 @@
 package dev.balsa.raft.simulator.service;
 
 import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.StateMachine;
 import java.lang.reflect.Field;
@@ -37,7 +38,7 @@ final class InstanceFields {
     List<String> names =
         Stream.concat(
                 Stream.of(machine),
-                machine.machineControl().stream()
+                TypedControl.find(machine).stream()
                     .flatMap(control -> control.earlierReleases().stream()))
             .flatMap(
                 code ->

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.service;
 
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.spi.DurableStateMachine;
-import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.wal.sim.CrashMode;
 import java.nio.file.Path;
@@ -40,7 +40,7 @@ public final class MemberMachine<R> extends MachineObserver<R> {
     if (current instanceof DurableStateMachine) {
       useDirectory();
     }
-    if (current.machineControl().filter(MachineControl::usesTime).isPresent()) {
+    if (TypedControl.find(current).filter(TypedControl::usesTime).isPresent()) {
       // The leader proposes time entries.
       shared.checkers.operations().allowOtherProposers();
     }

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.service;
 
+import dev.balsa.raft.node.machine.Transactions;
 import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.service.DatabaseFiles.Step;
 import dev.balsa.raft.simulator.service.HostedMachines.Effect;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineContext;
-import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.TransientStorageException;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
@@ -139,9 +140,9 @@ final class ObservedDurableMachine<R> extends ObservedStateMachine<R>
       compare(); // the reopened database must arrive at this state
     }
     long openBytes =
-        machineControl()
-            .flatMap(MachineControl::transactions)
-            .map(MachineControl.Transactions::uncommittedBytes)
+        TypedControl.find(this)
+            .flatMap(TypedControl::transactions)
+            .map(Transactions::uncommittedBytes)
             .orElse(0L);
     openBatches = openBytes > 0 ? openBatches + 1 : 0;
     if (!(machine instanceof TypedMachine)) {

@@ -5,11 +5,12 @@ import dev.balsa.raft.node.Indexed;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.service.control.SkipControl;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.service.HostedMachines.Effect;
 import dev.balsa.raft.simulator.time.Payloads;
-import dev.balsa.raft.spi.EntrySkipper;
 import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.DataInputStream;
@@ -289,9 +290,9 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
       observer.onFailed(batch.index(part.current), batch.command(part.current));
       // An automatic skip would hide the user's bug.
       if (!isDirty
-          && machineControl()
-              .flatMap(MachineControl::skipper)
-              .filter(EntrySkipper::hasCommandThrown)
+          && TypedControl.find(this)
+              .map(TypedControl::skipper)
+              .filter(SkipControl::hasCommandThrown)
               .isPresent()) {
         observer.onThrown("apply", e);
       }

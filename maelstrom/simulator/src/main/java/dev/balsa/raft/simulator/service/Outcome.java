@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator.service;
 
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.RejectedException;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -51,7 +52,7 @@ public record Outcome(
     return new Outcome(
         applied.isDuplicate() ? Kind.DUPLICATE : Kind.RESULT,
         applied.index(),
-        ByteBuffer.wrap(machine.machineControl().orElseThrow().encodeResult(value)),
+        ByteBuffer.wrap(TypedControl.find(machine).orElseThrow().encodeResult(value)),
         Values.text(value),
         "",
         value);

@@ -3,9 +3,9 @@ package dev.balsa.raft.simulator.service;
 
 import dev.balsa.raft.service.Checked;
 import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.service.snapshot.SnapshotMode;
 import dev.balsa.raft.simulator.lint.Warning;
-import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -62,7 +62,7 @@ public final class ReadCheck {
    * only then does a query find expired entries to remove. Discard the machine afterwards.
    */
   public void runLater(TypedMachine<?, ?> machine, String name, Callable<?> query) {
-    MachineControl control = machine.machineControl().orElseThrow();
+    TypedControl control = TypedControl.find(machine).orElseThrow();
     Saved before = control.usesTime() ? save(machine) : null;
     if (before == null) {
       return;

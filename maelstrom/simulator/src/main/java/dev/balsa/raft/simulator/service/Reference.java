@@ -4,10 +4,10 @@ package dev.balsa.raft.simulator.service;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.simulator.lint.KeptJar;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineContext;
-import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -54,7 +54,7 @@ public final class Reference<R, M extends TypedMachine<?, R>> implements AutoClo
   /** Applies the next entry, as a batch of its own. */
   public Outcome apply(long index, byte[] entry) {
     OneEntry batch = new OneEntry(index, entry);
-    MachineControl control = machine.machineControl().orElseThrow();
+    TypedControl control = TypedControl.find(machine).orElseThrow();
     long deadline = control.deadlineMillis();
     int version = control.version();
     machine.apply(batch);

@@ -3,12 +3,12 @@ package dev.balsa.raft.simulator.service;
 
 import dev.balsa.raft.service.Timed;
 import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.lint.Warning;
 import dev.balsa.raft.simulator.lint.Warnings;
 import dev.balsa.raft.simulator.time.Payloads;
-import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -119,7 +119,7 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
 
   /** Whether the reference uses the highest application version that it supports. */
   public boolean isAtNewestVersion() {
-    var control = reference.machine().machineControl().orElseThrow();
+    var control = TypedControl.find(reference.machine()).orElseThrow();
     return control.version() == control.supportedVersion();
   }
 
@@ -156,9 +156,9 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
   }
 
   private Outcome applyAndWatch(long index, byte[] entry) {
-    MachineControl control = machine().machineControl().orElseThrow();
+    TypedControl control = TypedControl.find(machine()).orElseThrow();
     int version = control.version();
-    boolean migrates = control.migrationControl().orElseThrow().isMigration(entry);
+    boolean migrates = control.migrationControl().isMigration(entry);
     boolean migratesData = migrates && hasData();
     if (!hasResults) {
       initialLines = Objects.requireNonNullElse(linesOf(machine()), List.of());
@@ -344,8 +344,7 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
   private void checkReadings(M machine, long index) {
     for (Reading<M> reading : readings.getOrDefault(index, List.of())) {
       hasReadData = hasReadData || (index >= firstDataIndex && hasData(machine));
-      machine
-          .machineControl()
+      TypedControl.find(machine)
           .orElseThrow()
           .runReads(
               reading.epochMillis(), () -> check(reading, index, reading.query().apply(machine)));

@@ -4,11 +4,11 @@ package dev.balsa.raft.simulator.service;
 import static java.util.stream.Collectors.joining;
 
 import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.simulator.lint.Warning;
 import dev.balsa.raft.simulator.service.Difference.Place;
 import dev.balsa.raft.simulator.time.Payloads;
 import dev.balsa.raft.spi.DurableStateMachine;
-import dev.balsa.raft.spi.MachineControl;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +20,7 @@ public final class RejectionCheck {
 
   public RejectionCheck(TypedMachine<?, ?> machine) {
     this.machine = machine;
-    MachineControl control = machine.machineControl().orElseThrow();
+    TypedControl control = TypedControl.find(machine).orElseThrow();
     // An overdue deadline fires within the command's entry, and may change the state.
     this.before = control.deadlineMillis() <= control.nowMillis() ? null : usersState();
   }

@@ -3,7 +3,7 @@ package dev.balsa.raft.simulator.service;
 
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.Returns;
-import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -41,7 +41,7 @@ public final class ResultTypes {
   public static @Nullable String mismatch(
       StateMachine<?> machine, byte[] entry, Supplier<@Nullable Object> result) {
     String name =
-        machine.machineControl().flatMap(MachineControl::skipper).orElseThrow().typeOf(entry);
+        TypedControl.find(machine).map(TypedControl::skipper).orElseThrow().typeOf(entry);
     if (name == null) {
       return null;
     }

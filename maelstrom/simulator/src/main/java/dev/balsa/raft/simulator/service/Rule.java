@@ -2,8 +2,8 @@
 package dev.balsa.raft.simulator.service;
 
 import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.simulator.check.Verdict;
-import dev.balsa.raft.spi.MachineControl;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
@@ -27,7 +27,7 @@ public record Rule<M extends TypedMachine<?, ?>>(String name, Condition<M> condi
   /** Checks the rules as a client's read would, and returns the first that is false or throws. */
   public static <M extends TypedMachine<?, ?>> @Nullable Breach firstBreach(
       List<Rule<M>> rules, M machine) {
-    MachineControl control = machine.machineControl().orElseThrow();
+    TypedControl control = TypedControl.find(machine).orElseThrow();
     List<Breach> breaches = new ArrayList<>();
     control.runReads(
         control.nowMillis(), () -> rules.forEach(rule -> rule.check(machine, breaches)));

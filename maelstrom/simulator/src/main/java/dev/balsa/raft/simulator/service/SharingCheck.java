@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.service;
 
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.simulator.lint.Warning;
 import dev.balsa.raft.simulator.time.Payloads;
-import dev.balsa.raft.spi.MachineControl;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -31,12 +31,12 @@ public final class SharingCheck {
 
   private final Consumer<Warning> warnings;
   private final Consumer<String> notes;
-  private final MachineControl control;
+  private final TypedControl control;
   private final Deque<Kept> kept = new ArrayDeque<>();
   private long keptBytes;
   private long results;
 
-  public SharingCheck(MachineControl control, Consumer<Warning> warnings, Consumer<String> notes) {
+  public SharingCheck(TypedControl control, Consumer<Warning> warnings, Consumer<String> notes) {
     this.notes = notes;
     this.control = control;
     this.warnings = warnings;

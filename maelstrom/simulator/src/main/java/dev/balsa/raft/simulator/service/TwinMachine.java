@@ -5,10 +5,10 @@ import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Checked;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.service.snapshot.BindingState;
 import dev.balsa.raft.service.snapshot.SnapshotMode;
 import dev.balsa.raft.simulator.service.Difference.Place;
-import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.spi.StateMachine.Snapshot;
 import java.io.ByteArrayInputStream;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class TwinMachine {
   final TypedMachine<?, ?> machine;
-  private final MachineControl control;
+  private final TypedControl control;
 
   /**
    * The outcome of an entry.
@@ -58,7 +58,7 @@ final class TwinMachine {
 
   TwinMachine(TypedMachine<?, ?> machine) {
     this.machine = machine;
-    this.control = machine.machineControl().orElseThrow();
+    this.control = TypedControl.find(machine).orElseThrow();
   }
 
   @SuppressWarnings("ReferenceEquality") // which is the question
@@ -67,7 +67,7 @@ final class TwinMachine {
   }
 
   String describe(byte[] entry) {
-    String text = control.skipper().orElseThrow().describe(entry);
+    String text = control.skipper().describe(entry);
     return text == null ? "an internal entry such as a raise" : Difference.show(text);
   }
 
@@ -191,7 +191,7 @@ final class TwinMachine {
   /** Empty unless the machine calls {@code requireEqualState()}. */
   private byte[] bindingHash() throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    Snapshot hash = ((BindingState) control.checks().orElseThrow()).bindingHash();
+    Snapshot hash = ((BindingState) control.checks()).bindingHash();
     if (hash != null) {
       hash.writeTo(bytes);
     }
@@ -221,6 +221,6 @@ final class TwinMachine {
   }
 
   private static String showDeadline(long millis) {
-    return millis == MachineControl.NO_DEADLINE ? "empty" : Instant.ofEpochMilli(millis).toString();
+    return millis == TypedControl.NO_DEADLINE ? "empty" : Instant.ofEpochMilli(millis).toString();
   }
 }

@@ -2,8 +2,8 @@
 package dev.balsa.raft.simulator.service;
 
 import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.simulator.lint.KeptJar;
-import dev.balsa.raft.spi.MachineControl;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -37,13 +37,13 @@ public final class VersionAdvice {
    */
   public static String ofFailure(TypedMachine<?, ?> machine, boolean isInRead) {
     if (KeptJar.isBeforeRaise(machine)) {
-      return ofFailureBeforeRaise(machine.machineControl().orElseThrow(), isInRead);
+      return ofFailureBeforeRaise(TypedControl.find(machine).orElseThrow(), isInRead);
     }
     return "The group was still at version %s, as it is from a deploy until the raise, so new code must ask version() first.\nIf all your clusters are above version %1$s, and no log or backup is older, raise the number that you pass to fromVersion instead."
-        .formatted(machine.machineControl().orElseThrow().version());
+        .formatted(TypedControl.find(machine).orElseThrow().version());
   }
 
-  private static String ofFailureBeforeRaise(MachineControl control, boolean isInRead) {
+  private static String ofFailureBeforeRaise(TypedControl control, boolean isInRead) {
     String cause =
         isInRead
             ? "The kept release answers a query only through a handler with withPreviousRelease, and only if it can decode it. Other queries run the new code on the old schema, so mark a new one with @Since(%s)."

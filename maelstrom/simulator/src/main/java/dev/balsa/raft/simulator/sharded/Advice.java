@@ -196,7 +196,7 @@ final class Advice {
       case REPLACE -> {
         operator.callOn(hosts.get(0), step.text(), shards -> shards.replaceReplica(group));
         operator.await(
-            () -> hosts.get(0).node(group).filter(node -> !node.isRestoring()).isPresent());
+            () -> hosts.get(0).node(group).filter(node -> !node.condition().isRestoring()).isPresent());
       }
       case CANCEL_MOVE ->
           operator.count(ShardEvent.CANCEL_MOVE, group, shards -> shards.cancelMove(group));

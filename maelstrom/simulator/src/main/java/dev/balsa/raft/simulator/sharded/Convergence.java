@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator.sharded;
 
 import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.shard.ShardInfo;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.simulator.check.Property;
@@ -133,7 +134,7 @@ record Convergence(Deployment<?> world, List<Long> created, int version) {
         continue;
       }
       for (ShardObserver<?, ?> replica : process.machines.values()) {
-        long deadline = replica.machine.machineControl().orElseThrow().deadlineMillis();
+        long deadline = TypedControl.find(replica.machine).orElseThrow().deadlineMillis();
         if (deadline < millis && process.host().find(replica.shard).isPresent()) {
           replica.checker.violated(
               Property.LIVENESS,

@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator.sharded;
 
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.simulator.service.Flawed;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.util.Optional;
@@ -26,7 +27,7 @@ public record Release<C, R, M extends TypedMachine<C, R>>(
 
   /** The version that this unused machine supports. Closes it. */
   public static int versionOf(TypedMachine<?, ?> machine) {
-    int version = machine.machineControl().orElseThrow().supportedVersion();
+    int version = TypedControl.find(machine).orElseThrow().supportedVersion();
     close(machine);
     return version;
   }

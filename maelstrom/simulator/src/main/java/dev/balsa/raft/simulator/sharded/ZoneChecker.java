@@ -6,6 +6,9 @@ import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningHost;
+import dev.balsa.raft.node.impl.RunningNode;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.shard.ShardInfo;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.simulator.check.MemberLog;
@@ -71,7 +74,7 @@ final class ZoneChecker {
   }
 
   void afterTurn(ShardProgram<?, ?, ?> process) {
-    if (usable.isEmpty() || process.shards().catalog().servingTerm() == 0) {
+    if (usable.isEmpty() || RunningNode.of(process.shards().catalog()).servingTerm() == 0) {
       return;
     }
     Status status = process.shards().catalog().status();
@@ -88,7 +91,7 @@ final class ZoneChecker {
   }
 
   private static boolean isInContact(ShardProgram<?, ?, ?> process, Status status, long host) {
-    return process.host().isReachable(host)
+    return RunningHost.of(process.host()).isReachable(host)
         && status.progress().stream().anyMatch(peer -> peer.id() == host && peer.active());
   }
 
@@ -108,14 +111,14 @@ final class ZoneChecker {
     long from = Math.max(log.firstIndex(), scanned.getOrDefault(process.id(), 0L) + 1);
     scanned.put(process.id(), log.lastIndex());
     boolean replaces = world.has(Feature.REPLACE_AFTER);
-    if ((usable.isEmpty() && !replaces) || process.shards().catalog().servingTerm() == 0) {
+    if ((usable.isEmpty() && !replaces) || RunningNode.of(process.shards().catalog()).servingTerm() == 0) {
       return;
     }
     RaftNode<?> catalog = process.shards().catalog();
     for (long index = from; index <= log.lastIndex(); index++) {
       Entry entry = log.entry(index);
       String text =
-          catalog.machineControl().orElseThrow().skipper().orElseThrow().describe(entry.data());
+          TypedControl.find(catalog).orElseThrow().skipper().describe(entry.data());
       if (replaces) {
         world.steps.onCommand(process.id(), catalog.status().membership(), String.valueOf(text));
       }

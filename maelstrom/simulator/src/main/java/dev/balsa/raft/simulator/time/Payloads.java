@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.time;
 
-import dev.balsa.raft.spi.EntrySkipper;
-import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.service.control.SkipControl;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
@@ -40,7 +40,7 @@ public final class Payloads {
 
   /** A log entry of this machine: the decoded command if it is typed, or else its bytes. */
   public static String describeEntry(StateMachine<?> machine, byte[] entry) {
-    EntrySkipper typed = machine.machineControl().flatMap(MachineControl::skipper).orElse(null);
+    SkipControl typed = TypedControl.find(machine).map(TypedControl::skipper).orElse(null);
     return typed == null
         ? describe(entry)
         : line(Objects.requireNonNullElse(typed.describe(entry), "a control entry"));
