@@ -13,7 +13,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 record BuildReport(long group, Map<String, String> findings) {
   private static final Set<String> KEYS =
-      Set.of(BuildRules.RELEASE, BuildRules.RAISE_PENDING, BuildRules.NO_CODE);
+      Set.of(Evidence.RELEASE.name(), Evidence.RAISE_PENDING.name(), Evidence.NO_CODE.name());
 
   static BuildReport of(ReplicaReport replica) {
     Map<String, String> findings = new TreeMap<>(replica.findings());
@@ -25,7 +25,7 @@ record BuildReport(long group, Map<String, String> findings) {
   BuildReport withoutJars() {
     Map<String, String> brief = new TreeMap<>(findings);
     brief.computeIfPresent(
-        BuildRules.RELEASE, (key, text) -> text.replaceFirst("(\\S+ \\S+) .*", "$1"));
+        Evidence.RELEASE.name(), (key, text) -> text.replaceFirst("(\\S+ \\S+) .*", "$1"));
     return new BuildReport(group, brief);
   }
 

@@ -6,11 +6,8 @@ import static dev.balsa.raft.diagnosis.ProblemKind.NOT_REPLICATING;
 
 import dev.balsa.raft.diagnosis.Step.Action;
 import dev.balsa.raft.health.FollowerFault;
-import dev.balsa.raft.health.ReplicaNotes;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -19,9 +16,6 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 record FollowerRules(GroupView group) {
-  private static final String FOLLOWER = "follower-";
-  private static final String LOOP_BLOCKED = "loop-blocked";
-  private static final String FETCH_STALLED = "fetch-stalled";
 
   /** What a replica can find that does not explain why it stores nothing. */
   private static final EnumSet<ProblemKind> UNRELATED =
@@ -32,20 +26,8 @@ record FollowerRules(GroupView group) {
           ProblemKind.SESSION_TABLE_FULL,
           ProblemKind.STATE_UNENCODABLE);
 
-  static Map<String, String> findingsOf(ReplicaNotes notes) {
-    Map<String, String> findings = new TreeMap<>();
-    notes.followerFaults().forEach((id, fault) -> findings.put(FOLLOWER + id, fault.name()));
-    if (notes.isLoopIdle()) {
-      findings.put(LOOP_BLOCKED, "");
-    }
-    if (notes.isFetchStalled()) {
-      findings.put(FETCH_STALLED, "");
-    }
-    return findings;
-  }
-
   private boolean has(long host, FollowerFault fault) {
-    return fault.name().equals(group.latest.findings().get(FOLLOWER + host));
+    return group.latest.find(Evidence.follower(host)).orElse(null) == fault;
   }
 
   /** Whether nothing that the leader has seen speaks against this member. */
@@ -66,13 +48,13 @@ record FollowerRules(GroupView group) {
             && group.members().size() > 1
             && replica.isIntact()
             && !replica.has(ProblemKind.NO_LEADER);
-    return replica.findings().containsKey(LOOP_BLOCKED)
+    return replica.has(Evidence.LOOP_BLOCKED)
         && (hasTimers || has(replica.host(), FollowerFault.SILENT));
   }
 
   private boolean failsToFetch(ReplicaReport replica) {
     return has(replica.host(), FollowerFault.FETCHING)
-        && replica.findings().containsKey(FETCH_STALLED);
+        && replica.has(Evidence.FETCH_STALLED);
   }
 
   /** Whether the member stores nothing, and no other rule has a cause for that. */

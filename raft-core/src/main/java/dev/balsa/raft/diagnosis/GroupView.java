@@ -228,7 +228,7 @@ final class GroupView {
       return step(Action.RECOVER_ALONE, host); // It runs until the others contradict it.
     }
     // The command needs a source that runs on its own log.
-    boolean hasOwnLog = source.isIntact() || source.findings().containsKey(ReplicaReport.WITHDRAWN);
+    boolean hasOwnLog = source.isIntact() || source.has(Evidence.WITHDRAWN);
     return source.isOff() || !hasOwnLog
         ? step(Action.FORCE, host)
         : new Step(Action.RECOVER_FROM, List.of(), host, 0, "");

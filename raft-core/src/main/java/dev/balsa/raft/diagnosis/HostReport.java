@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.diagnosis;
 
-import dev.balsa.raft.node.impl.RunningHost;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningHost;
 import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.shard.Shards;
@@ -197,7 +197,7 @@ public final class HostReport {
     problems.forEach(
         (id, problem) -> {
           if (view.host().find(id).isEmpty()) {
-            Map<String, String> wrongBuild = BuildRules.findingsOfFailure(shards.catalog(), id);
+            Map<String, String> wrongBuild = EvidenceCollector.collectWrongBuild(shards.catalog(), id);
             replicas.put(
                 id,
                 wrongBuild.isEmpty()

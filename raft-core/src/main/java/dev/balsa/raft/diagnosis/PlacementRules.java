@@ -104,15 +104,7 @@ record PlacementRules(ServiceRules service, GroupView group) {
   /** Logs cannot be compared while they grow, but this one has the entry that added it. */
   boolean isPromotable(ReplicaReport learner) {
     // Its host's callers, clock and free space say nothing about its state.
-    return Set.of(
-                BuildRules.RELEASE,
-                BuildRules.RAISE_PENDING,
-                BuildRules.NO_CODE,
-                CallNotices.KEY,
-                ReplicaNotices.TIME_LEAD,
-                StorageRules.LOW_SPACE,
-                StorageRules.FOREIGN_READER)
-            .containsAll(learner.findings().keySet())
+    return learner.hasOnly(Evidence.RELEASE, Evidence.RAISE_PENDING, Evidence.NO_CODE, Evidence.CALL_NOTICES, Evidence.TIME_LEAD, Evidence.LOW_SPACE, Evidence.FOREIGN_READER)
         && learner.hasState()
         && new FollowerRules(group).isReplicating(learner.host())
         && !BuildRules.runsOtherBuild(group, learner)

@@ -9,10 +9,7 @@ import static dev.balsa.raft.diagnosis.ProblemKind.REPLICA_FAILED;
 
 import dev.balsa.raft.diagnosis.Step.Action;
 import dev.balsa.raft.health.ApplyProgress;
-import dev.balsa.raft.node.RaftNode;
-import dev.balsa.raft.node.impl.RunningNode;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -20,20 +17,9 @@ import org.jspecify.annotations.NullMarked;
 /** Finds state machines that are behind or blocked, and advises by their progress. */
 @NullMarked
 record ProgressRules(ServiceRules service, GroupView group) {
-  /** The key of a finding that older releases neither make nor read. */
-  private static final String PROGRESS = "apply-progress";
-
-  static Map<String, String> findingsOf(RaftNode<?> node) {
-    ApplyProgress progress = RunningNode.of(node).applyProgress();
-    return RunningNode.of(node).isApplyStalled() || progress == ApplyProgress.BLOCKED
-        ? Map.of(APPLY_STALLED.toString(), "", PROGRESS, progress.name())
-        : Map.of();
-  }
 
   private static ApplyProgress progressOf(ReplicaReport replica) {
-    return Stream.of(ApplyProgress.values())
-        .filter(each -> each.name().equals(replica.findings().get(PROGRESS)))
-        .findAny()
+    return replica.find(Evidence.PROGRESS)
         .orElse(ApplyProgress.PAUSED);
   }
 

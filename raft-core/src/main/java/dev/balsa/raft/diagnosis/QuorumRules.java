@@ -98,7 +98,7 @@ record QuorumRules(ServiceRules service, GroupView group) {
           waiting == null
               ? ""
               : "on host " + waiting.host() + ": " + waiting.detail(REPAIR_BLOCKED);
-      boolean isTorn = waiting != null && waiting.findings().containsKey(ReplicaReport.TORN);
+      boolean isTorn = waiting != null && waiting.has(Evidence.TORN);
       group.add(isTorn ? TORN_WRITE : NO_QUORUM, down, detail, start, group.lastResorts());
     } else if (group.shard != null && !service.hasCatalogLeader) {
       return true; // Hosts start their replicas when they have the catalog.

@@ -1,48 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.diagnosis;
 
-import dev.balsa.raft.health.ReplicaNotes;
-import dev.balsa.raft.node.RaftNode;
-import dev.balsa.raft.node.ReplicaCondition.Limit;
-import dev.balsa.raft.node.impl.RunningNode;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
-/** Carries {@link ReplicaNotes} in findings that older releases neither make nor read. */
+/** The notices that follow from the evidence of replicas. */
 @NullMarked
 final class ReplicaNotices {
-  private static final String GAVE_UP = "restore-given-up";
-  private static final String UNCONFIRMED = "placement-unconfirmed";
-  static final String TIME_LEAD = "time-lead-seconds";
-  private static final long MIN_LEAD_SECONDS = 60;
 
   private ReplicaNotices() {}
-
-  static Map<String, String> findingsOf(RaftNode<?> node) {
-    ReplicaNotes notes = RunningNode.of(node).notes();
-    Map<String, String> findings = new TreeMap<>();
-    if (notes.hasGivenUpRestore()) {
-      findings.put(GAVE_UP, "");
-    }
-    // Every start is unconfirmed for a moment, and counts as leaderless only once that lasts.
-    if (node.condition().has(Limit.UNCONFIRMED) && RunningNode.of(node).isLeaderless()) {
-      findings.put(UNCONFIRMED, "");
-    }
-    if (!notes.replacement().isEmpty()) {
-      findings.put(SpareRules.OUTLOOK, notes.replacement());
-    }
-    // A learner's clock does not count, and with any finding it would never be called promotable.
-    if (notes.timeLeadSeconds() >= MIN_LEAD_SECONDS
-        && node.status().membership().isVoter(node.self().id())) {
-      findings.put(TIME_LEAD, Long.toString(notes.timeLeadSeconds()));
-    }
-    return findings;
-  }
 
   static List<String> of(Collection<HostReport> reports) {
     List<String> notices = new ArrayList<>();
@@ -53,13 +23,13 @@ final class ReplicaNotices {
     ServiceRules service = new ServiceRules(reports);
     for (GroupView group : service.views()) {
       new StorageRules(service, group).addNotices(notices);
-      List<Long> suspects = group.hosts(replica -> replica.findings().containsKey(GAVE_UP));
+      List<Long> suspects = group.hosts(replica -> replica.has(Evidence.GAVE_UP));
       if (!suspects.isEmpty()) {
         notices.add(
             "%s: %s gave up restoreFromLeader() as the leader, and may have sent its suspect state to others; run 'balsa-admin check' (see docs/4-operate/runbook.md#a-leader-gave-up-its-restore)"
                 .formatted(Step.named("group", List.of(group.id)), Step.named("host", suspects)));
       }
-      List<Long> waiting = group.hosts(replica -> replica.findings().containsKey(UNCONFIRMED));
+      List<Long> waiting = group.hosts(replica -> replica.has(Evidence.UNCONFIRMED));
       if (!waiting.isEmpty()) {
         unconfirmedByHosts.computeIfAbsent(waiting, any -> new ArrayList<>()).add(group.id);
       }
@@ -87,9 +57,7 @@ final class ReplicaNotices {
   private static long leadOnMajority(GroupView group) {
     return group.current.stream()
         .filter(replica -> group.voters.contains(replica.host()))
-        .map(replica -> replica.findings().getOrDefault(TIME_LEAD, ""))
-        .filter(text -> text.matches("\\d{1,18}"))
-        .map(Long::valueOf)
+        .flatMap(replica -> replica.find(Evidence.TIME_LEAD).stream())
         .sorted((a, b) -> Long.compare(b, a))
         .skip(group.voters.size() / 2)
         .findFirst()

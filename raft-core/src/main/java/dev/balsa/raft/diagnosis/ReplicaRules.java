@@ -23,7 +23,7 @@ record ReplicaRules(ServiceRules service, GroupView group) {
   void findLocalFaults() {
     new StorageRules(service, group).findFaults();
     for (ReplicaReport each : group.current) {
-      if (each.findings().containsKey(BuildRules.WRONG_BUILD)) {
+      if (each.has(Evidence.WRONG_BUILD)) {
         // Neither a restart of the replica nor a new copy of its state would help.
         List<Long> host = List.of(each.host());
         group.add(
@@ -50,7 +50,7 @@ record ReplicaRules(ServiceRules service, GroupView group) {
     Step correct = group.step(Action.CORRECT_STATE, on);
     // Only a snapshot ends the problem, and automatic ones may be turned off.
     Step snapshot = group.step(Action.SNAPSHOT, List.of());
-    if (!any.findings().containsKey(ReplicaReport.NEEDS_LEVEL)) {
+    if (!any.has(Evidence.NEEDS_LEVEL)) {
       Step raise =
           new Step(
               Action.RAISE_VERSION,
@@ -58,7 +58,7 @@ record ReplicaRules(ServiceRules service, GroupView group) {
               List.of(),
               BuildRules.pendingVersion(any),
               "");
-      boolean needsVersion = any.findings().containsKey(ReplicaReport.NEEDS_VERSION);
+      boolean needsVersion = any.has(Evidence.NEEDS_VERSION);
       List<Step> steps =
           needsVersion ? List.of(raise, correct, snapshot) : List.of(correct, snapshot);
       service.found.add(

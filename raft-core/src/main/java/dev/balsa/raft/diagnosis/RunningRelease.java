@@ -11,10 +11,7 @@ record RunningRelease(int version, ReleaseId id) {
   static final RunningRelease NONE = new RunningRelease(0, ReleaseId.UNKNOWN);
 
   static RunningRelease of(ReplicaReport replica) {
-    String[] parts = replica.findings().getOrDefault(BuildRules.RELEASE, "").split(" ", 2);
-    return parts.length == 2 && parts[0].matches("\\d{1,9}")
-        ? new RunningRelease(Integer.parseInt(parts[0]), ReleaseId.parse(parts[1]))
-        : NONE;
+    return replica.find(Evidence.RELEASE).orElse(NONE);
   }
 
   boolean fits(RunningRelease other) {

@@ -18,8 +18,6 @@ import org.jspecify.annotations.Nullable;
 /** Advises on the replacement of the hosts that are down, in a service without shards. */
 @NullMarked
 record SpareRules(ServiceRules service, List<GroupView> groups) {
-  /** The key of a leader's finding: when it will replace its silent voters, or why it cannot. */
-  static final String OUTLOOK = "replacement";
 
   /** What happens about these hosts without an operator; empty if nothing is known. */
   String outlook(Set<Long> silent) {
@@ -33,8 +31,7 @@ record SpareRules(ServiceRules service, List<GroupView> groups) {
       }
     }
     groups.stream()
-        .map(group -> group.latest.findings().get(OUTLOOK))
-        .filter(Objects::nonNull)
+        .flatMap(group -> group.latest.find(Evidence.OUTLOOK).stream())
         .findFirst()
         .ifPresent(lines::add);
     return String.join("; ", lines);

@@ -5,12 +5,8 @@ import static dev.balsa.raft.diagnosis.ProblemKind.DISK_FAILING;
 import static dev.balsa.raft.diagnosis.ProblemKind.DISK_FULL;
 
 import dev.balsa.raft.diagnosis.Step.Action;
-import dev.balsa.raft.health.DiskUse;
-import dev.balsa.raft.health.ReplicaNotes;
 import dev.balsa.raft.health.StorageFault;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -22,50 +18,21 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 record StorageRules(ServiceRules service, GroupView group) {
-  static final String LOW_SPACE = "disk-space-low";
-  static final String FOREIGN_READER = "foreign-reader";
-  private static final String FAILING_STEP = "storage-fault";
-  private static final String NO_SPACE = "database-disk-full";
-  private static final String OUTRUN = "outrun-member-";
-
-  static Map<String, String> findingsOf(ReplicaNotes notes) {
-    Map<String, String> findings = new TreeMap<>();
-    StorageFault fault = notes.fault();
-    if (fault != null) {
-      findings.put(DISK_FAILING.toString(), fault.detail());
-      findings.put(FAILING_STEP, fault.step().name());
-      if (fault.isDiskFull()) {
-        findings.put(NO_SPACE, "");
-      }
-    }
-    DiskUse disk = notes.disk().get();
-    if (disk.free() < disk.needed()) {
-      findings.put(
-          LOW_SPACE,
-          "%s MiB of disk space are free, and a catch-up, a backup or a large command can need %s MiB"
-              .formatted(disk.free() >> 20, (disk.needed() >> 20) + 1));
-    }
-    if (notes.hasForeignReader()) {
-      findings.put(FOREIGN_READER, "");
-    }
-    notes.outrunMembers().forEach(member -> findings.put(OUTRUN + member, ""));
-    return findings;
-  }
 
   /** The replicas of a host share one disk, so one of them speaks for all. */
   static Stream<String> noticeOf(HostReport report) {
     return report.replicas.stream()
-        .filter(replica -> replica.findings().containsKey(LOW_SPACE))
+        .filter(replica -> replica.has(Evidence.LOW_SPACE))
         .limit(1)
         .map(
             replica ->
                 "host %s: %s; enlarge the volume (see docs/4-operate/runbook.md#disk-space-is-low)"
-                    .formatted(report.host(), replica.findings().get(LOW_SPACE)));
+                    .formatted(report.host(), replica.find(Evidence.LOW_SPACE).orElseThrow()));
   }
 
   void addNotices(List<String> notices) {
     String name = Step.named("group", List.of(group.id));
-    for (long host : group.hosts(each -> each.findings().containsKey(FOREIGN_READER))) {
+    for (long host : group.hosts(each -> each.has(Evidence.FOREIGN_READER))) {
       notices.add(
           "%s: another program holds a read transaction on host %s, so SQLite's WAL grows without bound; end that reader (see docs/4-operate/runbook.md#disk-space-is-low)"
               .formatted(name, host));
@@ -74,7 +41,7 @@ record StorageRules(ServiceRules service, GroupView group) {
 
   void findFaults() {
     List<ReplicaReport> full =
-        group.current.stream().filter(each -> each.findings().containsKey(NO_SPACE)).toList();
+        group.current.stream().filter(each -> each.has(Evidence.NO_SPACE)).toList();
     List<Long> hosts = full.stream().map(ReplicaReport::host).toList();
     if (!full.isEmpty()) {
       String detail =
@@ -122,20 +89,20 @@ record StorageRules(ServiceRules service, GroupView group) {
   }
 
   static boolean lacksSpace(ReplicaReport replica) {
-    return replica.has(DISK_FULL) || replica.findings().containsKey(NO_SPACE);
+    return replica.has(DISK_FULL) || replica.has(Evidence.NO_SPACE);
   }
 
   private static boolean failsAt(ReplicaReport replica, StorageFault.Step step) {
-    return step.name().equals(replica.findings().get(FAILING_STEP));
+    return replica.find(Evidence.FAILING_STEP).orElse(null) == step;
   }
 
   private static boolean isStuck(ReplicaReport replica) {
-    return replica.findings().containsKey(FAILING_STEP)
+    return replica.has(Evidence.FAILING_STEP)
         && !failsAt(replica, StorageFault.Step.SUPPLY);
   }
 
   private boolean isOutrun(ReplicaReport replica) {
-    return group.latest.findings().containsKey(OUTRUN + replica.host());
+    return group.latest.has(Evidence.outrun(replica.host()));
   }
 
   /**

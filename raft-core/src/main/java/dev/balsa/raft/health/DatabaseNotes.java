@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.health;
 
+import org.jspecify.annotations.Nullable;
+import dev.balsa.raft.query.AdminSql;
 import dev.balsa.raft.spi.MachineContext;
 import org.jspecify.annotations.NullMarked;
 
@@ -24,6 +26,9 @@ public final class DatabaseNotes {
 
   /** Its SQL engine and version, such as "SQLite 3.53.4"; empty without one. */
   public volatile String engine = "";
+
+  /** Runs an operator's SQL; null unless the machine has opened a SQLite database. */
+  public volatile AdminSql.@Nullable Source adminSql;
 
   /** Whether its schema may be in use elsewhere already, and then cannot be corrected. */
   public enum Origin {

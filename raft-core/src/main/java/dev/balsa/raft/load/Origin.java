@@ -2,8 +2,6 @@
 package dev.balsa.raft.load;
 
 import dev.balsa.raft.health.CallTrace;
-import java.util.Objects;
-import java.util.function.BiFunction;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -19,19 +17,6 @@ public record Origin(
     Source source, Class<?> type, boolean hasFullWindow, @Nullable CallTrace trace) {
   /** A command that the member's own program proposes as bytes. */
   public static final Origin BYTES = new Origin(Source.Program.ORDINARY, byte[].class, false, null);
-
-  private static volatile @Nullable BiFunction<Object, Source, Object> clients;
-
-  /** Called when {@code TypedClient} is initialized. */
-  public static void registerClients(BiFunction<Object, Source, Object> viewFor) {
-    clients = viewFor;
-  }
-
-  /** A view of a {@code TypedClient} that makes one attempt for this source, and counts no call. */
-  @SuppressWarnings("unchecked") // the view has the client's type
-  public static <T> T attemptsOf(T client, Source source) {
-    return (T) Objects.requireNonNull(clients).apply(client, source);
-  }
 
   /** For an entry of Balsa's own that must not overtake the commands of this source. */
   public static Origin behind(Source source) {

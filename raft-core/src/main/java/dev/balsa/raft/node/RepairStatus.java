@@ -76,11 +76,8 @@ public final class RepairStatus {
   }
 
   /**
-   * Internal: the same status, with a {@link #problem}.
-   *
-   * @hidden
+   * The same status, with a {@link #problem}.
    */
-  @SuppressWarnings("InvalidBlockTag") // javadoc allows @hidden on methods
   public RepairStatus withProblem(String problem) {
     return new RepairStatus(group, kind, phase, description, problem, missing, peersAsked);
   }

@@ -3,14 +3,11 @@ package dev.balsa.raft.query;
 
 import dev.balsa.raft.spi.Report;
 import java.util.List;
-import java.util.Optional;
-import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 
-/** Lets the remote port run an operator's SQL on a machine, without a public method there. */
+/** What the remote port needs to run an operator's SQL on a machine. */
 @NullMarked
 public final class AdminSql {
-  private static volatile Function<Object, Optional<Source>> sources = machine -> Optional.empty();
 
   private AdminSql() {}
 
@@ -24,14 +21,4 @@ public final class AdminSql {
 
   /** Each value is a SQL literal. {@code isCut} says that a limit has left out further rows. */
   public record Answer(List<String> columns, List<List<String>> rows, boolean isCut) {}
-
-  /** {@code JdbcMachine} calls this when it is initialized, and so before it has an instance. */
-  public static void register(Function<Object, Optional<Source>> sourceOf) {
-    sources = sourceOf;
-  }
-
-  /** Empty unless the machine keeps its state in SQLite. */
-  public static Optional<Source> sourceOf(Object machine) {
-    return sources.apply(machine);
-  }
 }

@@ -180,7 +180,7 @@ final class Call<R, T extends @Nullable Object> {
     } else {
       fail(rejection);
     }
-    ExpiryTimer.onApplied(node, applied);
+    scheduleTick(node, applied);
   }
 
   private void onFailed(RaftNode<Applied<R>> failed, Throwable failure) {
@@ -317,6 +317,12 @@ final class Call<R, T extends @Nullable Object> {
         }
       }
       return current();
+    }
+  }
+
+  private static <R> void scheduleTick(RaftNode<Applied<R>> node, Applied<R> applied) {
+    if (applied.clock != null) {
+      applied.clock.timer().maybeSchedule(node, /* hasFailed= */ false);
     }
   }
 }

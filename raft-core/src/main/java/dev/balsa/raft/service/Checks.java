@@ -7,6 +7,8 @@ import static dev.balsa.raft.model.GatedFeature.SNAPSHOT_HASH_WITHOUT_SESSIONS;
 import dev.balsa.raft.digest.CanonicalRows;
 import dev.balsa.raft.digest.Sha256;
 import dev.balsa.raft.node.machine.Findings;
+import dev.balsa.raft.service.codec.Encoding;
+import dev.balsa.raft.service.codec.StateHasher;
 import dev.balsa.raft.service.control.CheckControl;
 import dev.balsa.raft.service.replay.ExpectedEffects;
 import dev.balsa.raft.service.snapshot.BindingState;

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.service.codec.DerivedCodecs;
+import dev.balsa.raft.service.codec.Encoding;
+import dev.balsa.raft.service.codec.RequiredVersions;
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shapes;
 import java.io.DataInputStream;
@@ -8,6 +11,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -168,7 +172,7 @@ public interface Codec<T> {
    * @throws IllegalArgumentException also if a class has two mappings
    */
   static <T> Codec<T> of(Class<T> type, Mapping<?>... mappings) {
-    return DerivedCodecs.of(type, List.of(mappings));
+    return DerivedCodecs.of(type, Stream.of(mappings).map(mapping -> mapping.rule).toList());
   }
 
   /** A codec made of two functions. */

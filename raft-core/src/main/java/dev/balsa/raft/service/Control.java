@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.node.RaftNode;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.model.Status;
@@ -89,6 +91,18 @@ final class Control implements TypedControl, TypedParts.Source, ReplaySupervisor
 
   final TypedMachine<?, ?> machine;
   private final Shapes shapes;
+
+  /**
+   * The session of {@code execute}. It is kept with the machine, so that a handle per request does
+   * not open a session per request.
+   */
+  final AtomicReference<@Nullable NodeSession> managedSession = new AtomicReference<>();
+
+  /** A session that a client has opened on one node. */
+  interface NodeSession {
+    RaftNode<?> node();
+  }
+
 
   /** Whether the deadline is checked before each command. The row then has one more byte. */
   private boolean isExact;

@@ -3,7 +3,7 @@ package dev.balsa.raft.service;
 
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.RejectedException.Reason;
-import dev.balsa.raft.service.TypedClient.Encoded;
+import dev.balsa.raft.service.codec.DerivedCodecs;
 import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.service.shape.Shape;
 import java.io.IOException;

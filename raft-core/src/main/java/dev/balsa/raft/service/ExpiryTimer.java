@@ -91,12 +91,6 @@ final class ExpiryTimer {
     }
   }
 
-  static <R> void onApplied(RaftNode<Applied<R>> node, Applied<R> applied) {
-    if (applied.clock != null) {
-      applied.clock.timer().maybeSchedule(node, /* hasFailed= */ false);
-    }
-  }
-
   /** How long the session clock needs to reach this time, if the group keeps a leader. */
   synchronized long millisUntil(long millis, RaftNode<?> node) {
     Reading clock = reading;
@@ -115,7 +109,7 @@ final class ExpiryTimer {
     }
   }
 
-  private void maybeSchedule(RaftNode<?> node, boolean hasFailed) {
+  void maybeSchedule(RaftNode<?> node, boolean hasFailed) {
     CompletableFuture<Void> replaced;
     CompletableFuture<Void> started;
     synchronized (this) {

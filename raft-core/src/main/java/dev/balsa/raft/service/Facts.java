@@ -13,6 +13,7 @@ import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.release.BuildMisfit;
 import dev.balsa.raft.release.ReleaseId;
 import dev.balsa.raft.release.WrongBuildException;
+import dev.balsa.raft.service.codec.Encoding;
 import dev.balsa.raft.service.control.MachineFacts;
 import java.io.IOException;
 import java.time.ZoneId;

@@ -43,7 +43,7 @@ final class Holdings {
     }
 
     private Share shareOf(SessionLimits limits) {
-      Session.Owner caller = new Session.Owner(owner, percent, false);
+      SessionOwner caller = new SessionOwner(owner, percent, false);
       long maxBytes = caller.shareOf(limits.maxBytes);
       int maxSessions = (int) caller.shareOf(limits.maxSessions);
       return new Share(owner, caller.sharePercent(), bytes, maxBytes, sessions, maxSessions);
@@ -51,12 +51,12 @@ final class Holdings {
   }
 
   /** Null if the owner has nothing. */
-  @Nullable Holding of(Session.Owner owner) {
+  @Nullable Holding of(SessionOwner owner) {
     return byOwner.get(owner.id());
   }
 
   /** Notes the share that an entry has stated for its caller. */
-  void noteShare(Session.Owner owner) {
+  void noteShare(SessionOwner owner) {
     Holding holding = of(owner);
     if (holding != null && holding.percent != owner.sharePercent()) {
       holding.percent = owner.sharePercent();

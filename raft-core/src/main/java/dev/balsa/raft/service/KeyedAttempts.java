@@ -6,6 +6,7 @@ import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.node.machine.CheckedEntry;
+import dev.balsa.raft.service.codec.Encoding;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class KeyedAttempts<R> implements Call.Attempt<R> {
   private final Operation.Keyed command;
-  private final Session.@Nullable Owner owner;
+  private final @Nullable SessionOwner owner;
   private final Origin origin;
   private final NanoClock clock;
   private final long startNanos;
@@ -33,7 +34,7 @@ final class KeyedAttempts<R> implements Call.Attempt<R> {
 
   KeyedAttempts(
       Operation.Keyed command,
-      Session.@Nullable Owner owner,
+      @Nullable SessionOwner owner,
       Origin origin,
       RaftNode<Applied<R>> first) {
     Encoding.bytes(out -> Encoding.writeString(command.key(), out)); // throws for a malformed key

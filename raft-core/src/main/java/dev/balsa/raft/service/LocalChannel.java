@@ -4,7 +4,6 @@ package dev.balsa.raft.service;
 import dev.balsa.raft.health.CallTrace;
 import dev.balsa.raft.health.Calls;
 import dev.balsa.raft.health.ContextCarrier;
-import dev.balsa.raft.load.Origin;
 import dev.balsa.raft.load.Source;
 import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.RaftNode;
@@ -39,7 +38,7 @@ final class LocalChannel<C, R> implements OrderedSession.Channel<C, Applied<R>>,
   LocalChannel(TypedClient<C, R> client, long session, int maxUnacknowledged, RaftNode<?> opener) {
     this.client = client;
     this.withoutRetries = client.withTimeLeft(Duration.ZERO);
-    this.forRenewals = Origin.attemptsOf(client, Source.Program.RENEWALS);
+    this.forRenewals = client.from(Source.Program.RENEWALS);
     this.session = session;
     this.maxUnacknowledged = maxUnacknowledged;
     this.clock = RunningNode.of(opener).clock();
@@ -50,9 +49,9 @@ final class LocalChannel<C, R> implements OrderedSession.Channel<C, Applied<R>>,
 
   @Override
   public OrderedSession.Command<Applied<R>> prepare(C command) {
-    TypedClient.Encoded<C> plain = client.encode(command);
+    Encoded<C> plain = client.encode(command);
     CallTrace trace = calls.maybeTrace(group, Calls.Kind.COMMAND, command.getClass(), null);
-    TypedClient.Encoded<C> encoded = plain.with(trace);
+    Encoded<C> encoded = plain.with(trace);
     return new OrderedSession.Command<>() {
       private volatile @Nullable CompletableFuture<?> lastTraced;
       private volatile TypedClient<C, R> sender = withoutRetries;

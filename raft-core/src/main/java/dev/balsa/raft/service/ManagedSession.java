@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import java.util.Objects;
 import dev.balsa.raft.health.CallTrace;
 import dev.balsa.raft.health.Calls;
 import dev.balsa.raft.load.SessionWindow;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param <R> the type of their results
  */
 @NullMarked
-final class ManagedSession<C, R> {
+final class ManagedSession<C, R> implements Control.NodeSession {
   private static final long MAX_WAITING_BYTES = 64L << 20;
   private static final int COMMAND_OVERHEAD_BYTES = 256;
   private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(1);
@@ -61,13 +62,13 @@ final class ManagedSession<C, R> {
   private CompletableFuture<?> nextSweep = CompletableFuture.completedFuture(true);
 
   private final class Command {
-    final TypedClient.Encoded<C> encoded;
+    final Encoded<C> encoded;
     final Duration retryTime;
     final CompletableFuture<Applied<R>> result;
     final long startNanos = node.clock().nanoTime();
 
     Command(
-        TypedClient.Encoded<C> encoded, Duration retryTime, CompletableFuture<Applied<R>> result) {
+        Encoded<C> encoded, Duration retryTime, CompletableFuture<Applied<R>> result) {
       this.encoded = encoded;
       this.retryTime = retryTime;
       this.result = result;
@@ -113,14 +114,23 @@ final class ManagedSession<C, R> {
   }
 
   /** The session of a member, which its machine keeps. */
-  @SuppressWarnings("unchecked") // each command brings the codec of the client that has sent it
   static <C, R> ManagedSession<C, R> of(RaftNode<Applied<R>> node) {
     if (TypedControl.find(node).orElse(null) instanceof Control control) {
-      return ((TypedMachine<C, R>) control.machine).managedSessionOn(node);
+      return on(control, node);
     }
     throw new RejectedException(
         Reason.INVALID_COMMAND,
         "execute needs a typed state machine, or one that forwards machineControl() to it");
+  }
+
+  /** That of the machine with this control. */
+  @SuppressWarnings("unchecked") // each command brings the codec of the client that has sent it
+  static <C, R> ManagedSession<C, R> on(Control control, RaftNode<Applied<R>> node) {
+    Codec<C> commands = (Codec<C>) control.commands();
+      return (ManagedSession<C, R>)
+          Objects.requireNonNull(
+              control.managedSession.updateAndGet(
+                  old -> old != null && old.node().equals(node) ? old : new ManagedSession<>(commands, node)));
   }
 
   CompletableFuture<Applied<R>> execute(TypedClient<C, R> caller, C command) {
@@ -130,7 +140,7 @@ final class ManagedSession<C, R> {
     CompletableFuture<Applied<R>> result;
     CallTrace trace = null;
     try {
-      TypedClient.Encoded<C> encoded = caller.encode(command);
+      Encoded<C> encoded = caller.encode(command);
       trace = TypedClient.maybeTrace(node, encoded);
       result = admit(encoded.with(trace), caller.retryTime);
     } catch (RaftException e) {
@@ -148,7 +158,7 @@ final class ManagedSession<C, R> {
     return node.calls().track(node.group(), Calls.Kind.COMMAND, call);
   }
 
-  private CompletableFuture<Applied<R>> admit(TypedClient.Encoded<C> encoded, Duration retryTime) {
+  private CompletableFuture<Applied<R>> admit(Encoded<C> encoded, Duration retryTime) {
     // The queue moves and times out on the apply thread, so a call in it might never end.
     if (node.condition().has(Limit.APPLY_BEHIND)) {
       String why = "this member's state machine is blocked or far behind; use another member";
@@ -369,5 +379,10 @@ final class ManagedSession<C, R> {
 
   private static RefusedException refusal(Refusal.Reason reason, String detail) {
     return new RefusedException(new Refusal(reason, 0, detail));
+  }
+
+  @Override
+  public RaftNode<?> node() {
+    return node;
   }
 }

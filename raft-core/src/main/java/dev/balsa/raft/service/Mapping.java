@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import java.io.IOException;
+import dev.balsa.raft.service.codec.MappingRule;
 import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
 
@@ -27,18 +27,16 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class Mapping<T> {
-  final Class<T> type;
-  final Class<?> storedType;
-  private final Conversion<? super T, ?> toStored;
-  private final Conversion<Object, ? extends T> fromStored;
+  final MappingRule rule;
 
   @SuppressWarnings("unchecked") // fromStored only gets what the codec of storedType has read
   private <S> Mapping(
       Class<T> type, Class<S> storedType, Conversion<T, S> toStored, Conversion<S, T> fromStored) {
-    this.type = type;
-    this.storedType = Objects.requireNonNull(storedType, "storedType");
-    this.toStored = Objects.requireNonNull(toStored, "toStored");
-    this.fromStored = (Conversion<Object, T>) Objects.requireNonNull(fromStored, "fromStored");
+    Objects.requireNonNull(storedType, "storedType");
+    Objects.requireNonNull(toStored, "toStored");
+    Objects.requireNonNull(fromStored, "fromStored");
+    this.rule =
+        new MappingRule(type, storedType, value -> toStored.apply(type.cast(value)), stored -> fromStored.apply((S) stored));
   }
 
   /**
@@ -56,25 +54,9 @@ public final class Mapping<T> {
     return new Mapping<>(type, storedType, toStored, fromStored);
   }
 
-  Object toStored(Object value) {
-    try {
-      return Objects.requireNonNull(toStored.apply(type.cast(value)), "it returned null");
-    } catch (Exception e) {
-      throw new IllegalArgumentException(this + " cannot store a value: " + e, e);
-    }
-  }
-
-  Object fromStored(Object stored) throws IOException {
-    try {
-      return Objects.requireNonNull(fromStored.apply(stored), "it returned null");
-    } catch (Exception e) {
-      throw new IOException(this + " cannot read a value: " + e, e);
-    }
-  }
-
   @Override
   public String toString() {
-    return "the mapping of " + type.getSimpleName() + " to " + storedType.getSimpleName();
+    return rule.toString();
   }
 
   /**

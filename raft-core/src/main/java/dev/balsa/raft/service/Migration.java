@@ -29,14 +29,12 @@ public final class Migration {
   }
 
   /**
-   * Internal: what a loader of migration files has found. It is neither logged nor compared.
+   * What a loader of migration files has found. It is neither logged nor compared.
    *
    * @param file the name of the migration's file; empty if it has none
    * @param unsupported the files in its folder that cannot run, by the first version that needs
    *     each
-   * @hidden
    */
-  @SuppressWarnings("InvalidBlockTag") // javadoc knows @hidden
   public record Source(String file, Map<Integer, String> unsupported) {
     /** Copies the map. */
     public Source {
@@ -97,21 +95,15 @@ public final class Migration {
   }
 
   /**
-   * Internal: a copy with this source.
-   *
-   * @hidden
+   * A copy with this source.
    */
-  @SuppressWarnings("InvalidBlockTag") // javadoc knows @hidden
   public Migration withSource(Source origin) {
     return new Migration(version, statements, action, origin);
   }
 
   /**
-   * Internal: where it was loaded from.
-   *
-   * @hidden
+   * Where it was loaded from.
    */
-  @SuppressWarnings("InvalidBlockTag") // javadoc knows @hidden
   public Source source() {
     return source;
   }

@@ -7,6 +7,7 @@ import static dev.balsa.raft.model.GatedFeature.RELEASES_HAVE_ALL_JARS;
 import dev.balsa.raft.digest.Sha256;
 import dev.balsa.raft.release.ReleaseId;
 import dev.balsa.raft.release.WrongBuildException;
+import dev.balsa.raft.service.codec.Encoding;
 import dev.balsa.raft.service.control.MigrationControl;
 import dev.balsa.raft.service.control.SkipControl;
 import dev.balsa.raft.service.control.TypedControl;

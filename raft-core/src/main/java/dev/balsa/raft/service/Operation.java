@@ -2,6 +2,8 @@
 package dev.balsa.raft.service;
 
 import dev.balsa.raft.node.machine.Findings;
+import dev.balsa.raft.service.codec.Encoding;
+import dev.balsa.raft.service.codec.Payload;
 import dev.balsa.raft.service.shape.Shapes;
 import dev.balsa.raft.spi.SkipId;
 import java.io.DataInputStream;
@@ -135,7 +137,7 @@ sealed interface Operation {
   }
 
   /** A command on behalf of a caller. */
-  record OwnedCommand(Session.Owner owner, Command command) implements Command {
+  record OwnedCommand(SessionOwner owner, Command command) implements Command {
     @Override
     public Payload payload() {
       return command.payload();
@@ -143,7 +145,7 @@ sealed interface Operation {
   }
 
   /** {@link Open} or {@link Close} on behalf of a caller. */
-  record OwnedControl(Session.Owner owner, Operation control) implements Operation {}
+  record OwnedControl(SessionOwner owner, Operation control) implements Operation {}
 
   /** Opens a session. */
   record Open(boolean isOrdered) implements Operation {
@@ -273,13 +275,13 @@ sealed interface Operation {
     };
   }
 
-  static Operation owned(Session.Owner owner, Operation operation) {
+  static Operation owned(SessionOwner owner, Operation operation) {
     return operation instanceof Command command
         ? new OwnedCommand(owner, command)
         : new OwnedControl(owner, operation);
   }
 
-  private static void writeOwned(Session.Owner owner, Operation inner, DataOutputStream out)
+  private static void writeOwned(SessionOwner owner, Operation inner, DataOutputStream out)
       throws IOException {
     out.writeByte(OWNED_KIND);
     out.writeLong(owner.id());
@@ -289,7 +291,7 @@ sealed interface Operation {
   }
 
   private static Operation readOwned(DataInputStream in) throws IOException {
-    Session.Owner owner = new Session.Owner(in.readLong(), in.readByte(), in.readBoolean());
+    SessionOwner owner = new SessionOwner(in.readLong(), in.readByte(), in.readBoolean());
     Operation inner = read(in);
     if (!(inner instanceof Command || inner instanceof Open || inner instanceof Close)) {
       throw new IOException("an entry of kind 16 cannot hold " + inner.getClass().getSimpleName());

@@ -39,7 +39,7 @@ public final class Session<C, R> {
   private volatile long id;
 
   /** A command that has run. A renewal carries it. */
-  private volatile TypedClient.@Nullable Encoded<C> sample;
+  private volatile @Nullable Encoded<C> sample;
 
   private boolean isClosed;
 
@@ -62,7 +62,7 @@ public final class Session<C, R> {
   private boolean isDraining;
 
   private final class OpenCall {
-    final TypedClient.Encoded<C> command;
+    final Encoded<C> command;
 
     /** How many calls were open when this one began. */
     final int openBefore;
@@ -71,7 +71,7 @@ public final class Session<C, R> {
     long acknowledged;
     volatile @Nullable CompletableFuture<Applied<R>> result;
 
-    OpenCall(TypedClient.Encoded<C> command, int openBefore) {
+    OpenCall(Encoded<C> command, int openBefore) {
       this.command = command;
       this.openBefore = openBefore;
     }
@@ -122,7 +122,7 @@ public final class Session<C, R> {
    * it is that far ahead of the oldest open call, it waits here; up to 64 MiB of commands can.
    */
   public CompletableFuture<Applied<R>> propose(C command) {
-    TypedClient.Encoded<C> encoded;
+    Encoded<C> encoded;
     try {
       encoded = client.encode(command);
     } catch (RejectedException e) {
@@ -278,7 +278,7 @@ public final class Session<C, R> {
 
     @Override
     public CompletableFuture<?> renew() {
-      TypedClient.Encoded<C> command = sample;
+      Encoded<C> command = sample;
       if (command == null) {
         return client.openSession().thenCompose(fresh -> client.closeSession(exchange(fresh.id)));
       }
@@ -323,9 +323,7 @@ public final class Session<C, R> {
   public record Owner(long id, int sharePercent, boolean isBound) {
     /** Checks the share. */
     public Owner {
-      if (sharePercent < 1 || sharePercent > 100) {
-        throw new IllegalArgumentException("sharePercent must be 1 to 100, but is " + sharePercent);
-      }
+      var _ = new SessionOwner(id, sharePercent, isBound); // checks the share
     }
 
     /** An owner whose id is the first 8 bytes of the name's SHA-256. */
@@ -334,9 +332,9 @@ public final class Session<C, R> {
       return new Owner(ByteBuffer.wrap(hash).getLong(), sharePercent, isBound);
     }
 
-    /** Its part of a limit, rounded down, but at least 1. */
-    long shareOf(long limit) {
-      return Math.max(1, limit / 100 * sharePercent + limit % 100 * sharePercent / 100);
+    SessionOwner stored() {
+      return new SessionOwner(id, sharePercent, isBound);
     }
+
   }
 }

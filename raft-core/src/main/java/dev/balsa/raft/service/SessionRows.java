@@ -10,6 +10,7 @@ import static dev.balsa.raft.service.RowBytes.setLong;
 import static dev.balsa.raft.service.RowBytes.sizeOf;
 
 import dev.balsa.raft.model.GatedFeature;
+import dev.balsa.raft.service.codec.Encoding;
 import dev.balsa.raft.service.snapshot.PagedRows;
 import dev.balsa.raft.spi.StateMachine.Snapshot;
 import java.io.ByteArrayInputStream;
@@ -397,7 +398,7 @@ final class SessionRows {
   }
 
   /** Keys are shared and name no owner, so each owner has sums by the time of its keys. */
-  void chargeKey(Session.Owner owner, byte[] key, byte[] value) {
+  void chargeKey(SessionOwner owner, byte[] key, byte[] value) {
     // The sums stay on the heap, so their number must not grow with that of the keys.
     long step = allowsStoredKeys() ? limits.tickMillis() / 2 : 1;
     long millis = nowMillis - nowMillis % step;
@@ -410,7 +411,7 @@ final class SessionRows {
     }
   }
 
-  private static byte[] sumKey(Session.Owner owner, long millis) {
+  private static byte[] sumKey(SessionOwner owner, long millis) {
     return ByteBuffer.allocate(1 + 2 * Long.BYTES)
         .put(KEY_BYTES)
         .putLong(owner.id())
@@ -419,7 +420,7 @@ final class SessionRows {
   }
 
   /** The times of the sums that count toward an owner's share. */
-  KeyTimes keyTimesOf(Session.Owner owner) {
+  KeyTimes keyTimesOf(SessionOwner owner) {
     KeyTimes times = new KeyTimes();
     for (byte[] key : rows.keys(sumKey(owner, 0), sumKey(owner, Long.MAX_VALUE))) {
       byte[] sum = Objects.requireNonNull(rows.get(key));
@@ -434,7 +435,7 @@ final class SessionRows {
   }
 
   /** The row of a session that has just been opened. */
-  byte[] newSession(Session.@Nullable Owner owner, boolean isOrdered) {
+  byte[] newSession(@Nullable SessionOwner owner, boolean isOrdered) {
     ByteBuffer row =
         ByteBuffer.allocate(
             OWNER + (owner == null ? 0 : OWNER_BYTES) + (isOrdered ? Long.BYTES : 0));
@@ -447,10 +448,10 @@ final class SessionRows {
     return row.array();
   }
 
-  static Session.@Nullable Owner ownerOf(byte[] session) {
+  static @Nullable SessionOwner ownerOf(byte[] session) {
     int share = OWNER + Long.BYTES;
     return hasOwner(session)
-        ? new Session.Owner(longAt(session, OWNER), session[share], session[share + 1] != 0)
+        ? new SessionOwner(longAt(session, OWNER), session[share], session[share + 1] != 0)
         : null;
   }
 

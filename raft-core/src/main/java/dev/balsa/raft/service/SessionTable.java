@@ -7,7 +7,7 @@ import static dev.balsa.raft.service.SessionRows.resultKey;
 import static dev.balsa.raft.service.SessionRows.sessionKey;
 
 import dev.balsa.raft.service.RejectedException.Reason;
-import dev.balsa.raft.service.Session.Owner;
+import dev.balsa.raft.service.codec.Encoding;
 import dev.balsa.raft.service.replay.ReplayCheck;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -100,7 +100,7 @@ final class SessionTable<R> {
   }
 
   private Applied<R> applyCommand(
-      Operation.Command command, @Nullable Owner caller, long index, Execution<R> execution)
+      Operation.Command command, @Nullable SessionOwner caller, long index, Execution<R> execution)
       throws Exception {
     if (command instanceof Operation.OwnedCommand owned) {
       Applied<R> applied = applyCommand(owned.command(), owned.owner(), index, execution);
@@ -200,7 +200,7 @@ final class SessionTable<R> {
 
   private Applied<R> applyKeyed(
       Operation.Keyed keyed,
-      @Nullable Owner caller,
+      @Nullable SessionOwner caller,
       boolean isLate,
       long index,
       Execution<R> execution)
@@ -215,7 +215,7 @@ final class SessionTable<R> {
   }
 
   private Applied<R> applySequenced(
-      Operation.Sequenced command, @Nullable Owner caller, long index, Execution<R> execution)
+      Operation.Sequenced command, @Nullable SessionOwner caller, long index, Execution<R> execution)
       throws Exception {
     long id = command.session();
     byte[] session = rows.recent.get(sessionKey(id));
@@ -298,11 +298,11 @@ final class SessionTable<R> {
                   .formatted(sequence, rows.limits.maxUnacknowledged, acknowledged));
       return Applied.rejected(beyond, index, clock());
     }
-    Owner owner = SessionRows.ownerOf(session);
+    SessionOwner owner = SessionRows.ownerOf(session);
     return runOnce(key, "the sequence number", command, owner, index, execution);
   }
 
-  private static boolean mayUse(@Nullable Owner owner, @Nullable Owner caller) {
+  private static boolean mayUse(@Nullable SessionOwner owner, @Nullable SessionOwner caller) {
     return owner == null || !owner.isBound() || (caller != null && caller.id() == owner.id());
   }
 
@@ -310,7 +310,7 @@ final class SessionTable<R> {
       byte[] key,
       String what,
       Operation.Command command,
-      @Nullable Owner payer,
+      @Nullable SessionOwner payer,
       long index,
       Execution<R> execution)
       throws Exception {
@@ -362,7 +362,7 @@ final class SessionTable<R> {
     return Applied.of(result, index, false, clock());
   }
 
-  private void store(byte[] key, byte[] row, Fingerprint fingerprint, @Nullable Owner payer) {
+  private void store(byte[] key, byte[] row, Fingerprint fingerprint, @Nullable SessionOwner payer) {
     if (key[0] == SessionRows.RESULT) {
       rows.recent.putResult(key, row, fingerprint);
       return;
@@ -436,7 +436,7 @@ final class SessionTable<R> {
     return applyControl(operation, null, index);
   }
 
-  private Applied<R> applyControl(Operation operation, @Nullable Owner caller, long index) {
+  private Applied<R> applyControl(Operation operation, @Nullable SessionOwner caller, long index) {
     if (operation instanceof Operation.OwnedControl owned) {
       return applyControl(owned.control(), owned.owner(), index);
     }
@@ -480,7 +480,7 @@ final class SessionTable<R> {
     expiry.setLimits(limits, restamps);
   }
 
-  private Applied<R> open(@Nullable Owner owner, boolean isOrdered, long index) {
+  private Applied<R> open(@Nullable SessionOwner owner, boolean isOrdered, long index) {
     if (rows.sessions() >= rows.limits.maxSessions) {
       return rejectAtLimit(
           "maxSessions",
@@ -522,7 +522,7 @@ final class SessionTable<R> {
     return isAtLimit(rows.liveBytes(), rows.keyBytes(), rows.limits.maxBytes, allowance);
   }
 
-  private boolean hasUsedItsBytes(Owner owner, long allowance) {
+  private boolean hasUsedItsBytes(SessionOwner owner, long allowance) {
     long share = owner.shareOf(rows.limits.maxBytes);
     Holdings.Holding holding = rows.bytes() < share ? null : rows.holdings.of(owner);
     long ownAllowance = allowance == 0 ? 0 : owner.shareOf(allowance);
@@ -536,7 +536,7 @@ final class SessionTable<R> {
   }
 
   /** Sessions and their results stay on the heap, which a bound for the disk would not protect. */
-  private @Nullable Applied<R> maybeRejectOnHeap(@Nullable Owner owner, long index) {
+  private @Nullable Applied<R> maybeRejectOnHeap(@Nullable SessionOwner owner, long index) {
     if (!rows.hasLargeBound()) {
       return null;
     }
@@ -559,7 +559,7 @@ final class SessionTable<R> {
   }
 
   /** The session clock's time at which expiry makes space for a new key; 0 if it does not. */
-  private long timeOfSpaceFor(@Nullable Owner payer) {
+  private long timeOfSpaceFor(@Nullable SessionOwner payer) {
     long last = -1;
     long excess = rows.liveBytes() - rows.limits.maxBytes;
     if (excess >= rows.keyBytes()) {
@@ -577,7 +577,7 @@ final class SessionTable<R> {
     return last < 0 || last == KeyTimes.NEVER ? 0 : expiry.awaitExpiryOf(last);
   }
 
-  private Applied<R> rejectAtShare(Owner owner, String limit, long value, long index) {
+  private Applied<R> rejectAtShare(SessionOwner owner, String limit, long value, long index) {
     return rejectAtLimit(
         limit,
         index,

@@ -7,6 +7,7 @@ import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.node.machine.CheckedEntry;
 import dev.balsa.raft.service.RejectedException.Reason;
+import dev.balsa.raft.service.codec.DerivedCodecs;
 import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shapes;

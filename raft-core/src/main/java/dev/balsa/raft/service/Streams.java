@@ -17,7 +17,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 @SuppressWarnings("UnsynchronizedOverridesSynchronized") // which is its purpose
-final class Streams {
+public final class Streams {
   private Streams() {}
 
   /** The caller must flush the result. */
@@ -36,13 +36,13 @@ final class Streams {
     return new DataInputStream(new InputBuffer(in));
   }
 
-  static class UnlockedOutput extends DataOutputStream {
+  public static class UnlockedOutput extends DataOutputStream {
     private static final int MAX_ASCII_LENGTH = 1 << 10;
     private static final byte[] EMPTY = {};
 
     private byte[] ascii = EMPTY;
 
-    UnlockedOutput(OutputStream out) {
+    public UnlockedOutput(OutputStream out) {
       super(out);
     }
 
@@ -54,7 +54,7 @@ final class Streams {
      * Writes a short ASCII string as its length and bytes; returns false for any other. It reuses
      * one array, because an array for each string of a large state causes GC pauses.
      */
-    boolean tryWriteAscii(String text) throws IOException {
+    public boolean tryWriteAscii(String text) throws IOException {
       int length = text.length();
       if (length > MAX_ASCII_LENGTH) {
         return false;

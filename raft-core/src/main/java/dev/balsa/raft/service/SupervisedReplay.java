@@ -7,6 +7,7 @@ import dev.balsa.raft.backup.replay.Outcome;
 import dev.balsa.raft.backup.replay.ReplaySupervisor;
 import dev.balsa.raft.service.RejectedException.Reason;
 import dev.balsa.raft.service.SessionTable.Admission;
+import dev.balsa.raft.service.codec.Encoding;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -18,6 +18,7 @@ import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.node.machine.CheckedEntry;
 import dev.balsa.raft.service.Call.Route;
 import dev.balsa.raft.service.RejectedException.Reason;
+import dev.balsa.raft.service.codec.DerivedCodecs;
 import dev.balsa.raft.service.control.TypedControl;
 import java.io.IOException;
 import java.time.Duration;
@@ -54,10 +55,6 @@ public final class TypedClient<C, R> {
   private static final Duration DEFAULT_RETRY_TIME = Duration.ofSeconds(30);
   private static final Duration MAX_RETRY_TIME = Duration.ofDays(1);
 
-  static {
-    Origin.registerClients((client, source) -> ((TypedClient<?, ?>) client).from(source));
-  }
-
   private final Codec<C> commands;
   private final @Nullable Route<R> route;
 
@@ -65,7 +62,7 @@ public final class TypedClient<C, R> {
   private final @Nullable Supplier<CompletableFuture<RaftNode<Applied<R>>>> lookup;
 
   final Duration retryTime;
-  private final Session.@Nullable Owner owner;
+  private final @Nullable SessionOwner owner;
 
   /** The state machine's codec, if it is to encode the commands in place of {@link #commands}. */
   private final @Nullable Codec<?> conversion;
@@ -81,7 +78,7 @@ public final class TypedClient<C, R> {
       @Nullable Route<R> route,
       @Nullable Supplier<CompletableFuture<RaftNode<Applied<R>>>> lookup,
       Duration retryTime,
-      Session.@Nullable Owner owner,
+      @Nullable SessionOwner owner,
       @Nullable Codec<?> conversion,
       boolean isCounted,
       Source source) {
@@ -102,12 +99,9 @@ public final class TypedClient<C, R> {
   }
 
   /**
-   * Internal: a client for a port that has decoded its commands with {@code commands}. It encodes
+   * A client for a port that has decoded its commands with {@code commands}. It encodes
    * them with the state machine's codec, unless they are of other classes than the machine's.
-   *
-   * @hidden
    */
-  @SuppressWarnings("InvalidBlockTag") // javadoc knows @hidden
   public static <C, R> TypedClient<C, R> forPort(Codec<C> commands, RaftNode<Applied<R>> member) {
     List<RaftNode<Applied<R>>> members = List.of(member);
     return new TypedClient<>(
@@ -174,7 +168,7 @@ public final class TypedClient<C, R> {
   }
 
   /** For the port, which counts its calls itself, and leaves retries to the remote client. */
-  private TypedClient<C, R> from(Source sender) {
+  TypedClient<C, R> from(Source sender) {
     return new TypedClient<>(
         commands, route, lookup, Duration.ZERO, owner, conversion, false, sender);
   }
@@ -193,7 +187,7 @@ public final class TypedClient<C, R> {
         route,
         lookup,
         retryTime,
-        Objects.requireNonNull(caller, "caller"),
+        Objects.requireNonNull(caller, "caller").stored(),
         conversion,
         isCounted,
         source);
@@ -367,21 +361,6 @@ public final class TypedClient<C, R> {
         applied -> null);
   }
 
-  /** A command that was encoded at its call, so that it can be proposed later. */
-  @SuppressWarnings("ArrayRecordComponent") // never compared
-  record Encoded<C>(
-      C command, Codec<C> codec, byte[] payload, int requiredVersion, @Nullable CallTrace trace) {
-    Encoded(C command, Codec<C> codec, byte[] payload, int requiredVersion) {
-      this(command, codec, payload, requiredVersion, null);
-    }
-
-    Encoded<C> with(@Nullable CallTrace started) {
-      return started == null
-          ? this
-          : new Encoded<>(command, codec, payload, requiredVersion, started);
-    }
-  }
-
   /** Throws {@link RejectedException} if the command does not encode and decode. */
   Encoded<C> encode(C command) {
     try {
@@ -492,7 +471,7 @@ public final class TypedClient<C, R> {
       byte[] entry = Operation.CODEC.encode(operation);
       return node -> RunningNode.of(node).proposeChecked(CheckedEntry.of(entry), origin);
     }
-    Session.Owner caller = owner;
+    SessionOwner caller = owner;
     // A session's row names the owner that pays for it, so only a bound one must say who calls.
     Operation sent =
         caller != null && (caller.isBound() || operation instanceof Operation.Open)

@@ -75,7 +75,7 @@ public final class TypedGroup<C, R, M extends TypedMachine<C, R>> {
         node,
         machine,
         TypedClient.of(machine.commandCodec(), node),
-        machine.managedSessionOn(node));
+        ManagedSession.on(((TypedMachine<C, R>) machine).control, node));
   }
 
   /**

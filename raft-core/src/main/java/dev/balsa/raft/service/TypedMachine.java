@@ -3,9 +3,9 @@ package dev.balsa.raft.service;
 
 import dev.balsa.raft.backup.replay.ReplaySupervisor;
 import dev.balsa.raft.health.Calls;
-import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.machine.Transactions;
 import dev.balsa.raft.service.RejectedException.Reason;
+import dev.balsa.raft.service.codec.DerivedCodecs;
 import dev.balsa.raft.service.control.SkipControl;
 import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.service.release.KeptRelease;
@@ -23,7 +23,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -64,8 +63,6 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
 
   private final Codec<C> commands;
   private final Codec<R> results;
-  private final AtomicReference<@Nullable ManagedSession<C, R>> managedSession =
-      new AtomicReference<>();
   private long entryIndex;
 
   /** What {@link #apply(Object, long)} has thrown by its own fault; null between commands. */
@@ -192,14 +189,6 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
    */
   protected final long currentMachineCallNumber() {
     return ownRelease.owner().control.calls;
-  }
-
-  /** Kept here, so that a handle per request does not open a session per request. Any thread. */
-  final ManagedSession<C, R> managedSessionOn(RaftNode<Applied<R>> node) {
-    return Objects.requireNonNull(
-        managedSession.updateAndGet(
-            old ->
-                old != null && old.node.equals(node) ? old : new ManagedSession<>(commands, node)));
   }
 
   final Codec<C> commandCodec() {

@@ -2,6 +2,9 @@
 package dev.balsa.raft.service;
 
 import dev.balsa.raft.health.UnencodableState;
+import dev.balsa.raft.service.codec.DerivedCodecs;
+import dev.balsa.raft.service.codec.Encoding;
+import dev.balsa.raft.service.codec.StateHasher;
 import dev.balsa.raft.service.snapshot.InitialState;
 import dev.balsa.raft.service.snapshot.SnapshotMode;
 import dev.balsa.raft.service.snapshot.StateScope;

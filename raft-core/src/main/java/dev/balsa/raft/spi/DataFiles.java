@@ -22,16 +22,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Internal: the file operations that differ between POSIX systems and Windows, for a {@link
+ * The file operations that differ between POSIX systems and Windows, for a {@link
  * LogEngine} or a {@link DurableStateMachine}. docs/5-reference/windows.md describes what is
  * durable on Windows.
  *
  * <p><b>Threads.</b> Any. The operations block.
- *
- * @hidden
  */
 @NullMarked
-@SuppressWarnings("InvalidBlockTag") // javadoc knows @hidden
 public final class DataFiles {
   private static final boolean IS_WINDOWS = System.getProperty("os.name", "").startsWith("Windows");
 

@@ -4,15 +4,12 @@ package dev.balsa.raft.spi;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Internal: computes a delay that doubles with each failure, up to a cap. The caller counts the
+ * Computes a delay that doubles with each failure, up to a cap. The caller counts the
  * failures, resets its count after a success, and adds jitter if it needs any.
  *
  * <p><b>Threads.</b> Any; it has no state.
- *
- * @hidden
  */
 @NullMarked
-@SuppressWarnings("InvalidBlockTag") // javadoc knows @hidden
 public final class ExponentialBackoff {
   private ExponentialBackoff() {}
 

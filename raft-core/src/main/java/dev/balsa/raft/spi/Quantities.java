@@ -11,16 +11,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Internal: reads the numbers, durations and sizes that people write in flags and configuration
+ * Reads the numbers, durations and sizes that people write in flags and configuration
  * files. Case, surrounding white space and surrounding quotes do not matter. Each method throws an
  * {@link IllegalArgumentException} that quotes the text and shows a correct form.
  *
  * <p><b>Threads.</b> Stateless.
- *
- * @hidden
  */
 @NullMarked
-@SuppressWarnings("InvalidBlockTag") // javadoc knows @hidden
 public final class Quantities {
   private static final int MAX_LENGTH = 100;
 

@@ -19,17 +19,14 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Internal: a hidden, private directory for files that are needed briefly, also where {@code /tmp}
+ * A hidden, private directory for files that are needed briefly, also where {@code /tmp}
  * is read-only or {@code noexec}. It is created in the first usable one of: {@code java.io.tmpdir}
  * unless that is {@code /tmp}, the data directory, {@code java.io.tmpdir}, the working directory
  * and the home directory. What a killed process has left there is deleted first.
  *
  * <p><b>Threads.</b> Any. The operations block.
- *
- * @hidden
  */
 @NullMarked
-@SuppressWarnings("InvalidBlockTag") // javadoc knows @hidden
 public final class TemporaryDirectory implements AutoCloseable {
   private static final String PREFIX = ".balsa-tmp-";
 

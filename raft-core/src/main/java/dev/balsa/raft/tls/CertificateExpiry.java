@@ -27,17 +27,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Internal: watches the certificate chains that one port presents, and warns in the last tenth of a
+ * Watches the certificate chains that one port presents, and warns in the last tenth of a
  * certificate's life. Open connections outlive an expiry, so it would otherwise go unnoticed until
  * the next restarts. The key manager is asked each time, so a renewed certificate is seen. It also
  * warns of a chain that is unusable for another reason, which is as easily overlooked.
  *
  * <p><b>Threads.</b> Any. The key manager may read files.
- *
- * @hidden
  */
 @NullMarked
-@SuppressWarnings("InvalidBlockTag") // javadoc knows @hidden
 public final class CertificateExpiry {
   private static final Logger LOG = LoggerFactory.getLogger(CertificateExpiry.class);
   private static final Duration MAX_CHECK_INTERVAL = Duration.ofSeconds(10);

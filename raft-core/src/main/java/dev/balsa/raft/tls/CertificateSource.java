@@ -4,12 +4,9 @@ package dev.balsa.raft.tls;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Internal: a key manager that knows where its certificates come from. For any thread.
- *
- * @hidden
+ * A key manager that knows where its certificates come from. For any thread.
  */
 @NullMarked
-@SuppressWarnings("InvalidBlockTag") // javadoc knows @hidden
 public interface CertificateSource {
   /** The certificate's file, or else its subject, for the log. */
   String name(boolean isForServer);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import dev.balsa.raft.load.Origin;
 import dev.balsa.raft.load.Source;
 import dev.balsa.raft.node.RaftException;
+import dev.balsa.raft.service.port.PortAttempts;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,7 +54,7 @@ final class Caller implements Source {
 
   /** Makes one attempt for each call. */
   TypedClient<Long, Long> client(long id) {
-    return Origin.attemptsOf(slow.handle(id).client(), this);
+    return PortAttempts.of(slow.handle(id).client(), this);
   }
 
   CompletableFuture<?> propose(long millis) {

@@ -4,6 +4,7 @@ package dev.balsa.raft.service;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.service.codec.DerivedCodecs;
 import java.io.IOException;
 import java.net.URI;
 import java.time.MonthDay;

@@ -5,9 +5,9 @@ import static dev.balsa.raft.service.Caller.SERVED;
 import static dev.balsa.raft.service.Caller.UNKNOWN;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.load.Origin;
 import dev.balsa.raft.load.Source;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.service.port.PortAttempts;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -186,7 +186,7 @@ class FairLoadTest {
             return timeoutNanos;
           }
         };
-    return Origin.attemptsOf(slow.handle(1 + at % 3).client(), source)
+    return PortAttempts.of(slow.handle(1 + at % 3).client(), source)
         .proposeOnce(key, 50L)
         .exceptionallyCompose(
             e ->

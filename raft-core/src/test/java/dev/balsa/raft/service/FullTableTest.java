@@ -48,7 +48,7 @@ class FullTableTest {
   /** How many operations run before a limit stops one. */
   private int fill(Owner owner, IntFunction<Operation> next) {
     for (int count = 0; count < 100; count++) {
-      RejectedException rejection = log.apply(Operation.owned(owner, next.apply(count))).rejection;
+      RejectedException rejection = log.apply(Operation.owned(owner.stored(), next.apply(count))).rejection;
       if (rejection != null) {
         assertThat(rejection).hasMessageContainingAll("LIMIT_REACHED", "maxBytes");
         return count;
@@ -77,7 +77,7 @@ class FullTableTest {
       throws IOException {
     start(level);
     Owner owner = new Owner(1, percent, false);
-    long session = log.apply(Operation.owned(owner, new Operation.Open())).openedSession;
+    long session = log.apply(Operation.owned(owner.stored(), new Operation.Open())).openedSession;
     assertThat(fill(owner, n -> keyed("k" + n))).isPositive();
     log.restart();
 
@@ -149,8 +149,8 @@ class FullTableTest {
     assertThat(control.isSessionTableFull()).isFalse();
 
     log.apply(new Operation.RestampingLimits(SMALL));
-    Operation ofSmallShare = Operation.owned(new Owner(2, 20, false), keyed("2"));
-    log.apply(Operation.owned(new Owner(1, 50, false), keyed("1")));
+    Operation ofSmallShare = Operation.owned(new Owner(2, 20, false).stored(), keyed("2"));
+    log.apply(Operation.owned(new Owner(1, 50, false).stored(), keyed("1")));
     log.apply(ofSmallShare);
     Share fullest = new Share(2, 20, 235, 400, 0, 2000);
     assertThat(control.fullestSessionShare()).contains(fullest);

@@ -4,9 +4,9 @@ package dev.balsa.raft.service;
 import static dev.balsa.raft.service.Caller.SERVED;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.load.Origin;
 import dev.balsa.raft.service.MixCaller.Kind;
 import dev.balsa.raft.service.MixCaller.Way;
+import dev.balsa.raft.service.port.PortAttempts;
 import java.lang.reflect.Array;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -137,7 +137,7 @@ class HeldUpWindowTest {
     long roundTrip = millisUntil(List.of(new Caller(slow, cluster.leader).propose(0)));
     Codec<Object> anyType = Codec.of((any, out) -> Codec.LONG.write(0L, out), Codec.LONG::read);
     var client =
-        Origin.attemptsOf(TypedClient.of(anyType, slow.group.nodes.get(cluster.leader)), caller);
+        PortAttempts.of(TypedClient.of(anyType, slow.group.nodes.get(cluster.leader)), caller);
     List<CompletableFuture<?>> calls = new ArrayList<>();
     for (Object command = new int[0]; calls.size() < 60; ) {
       command = Array.newInstance(command.getClass(), 0);

@@ -20,7 +20,7 @@ class InternalEntriesTest {
   private static List<byte[]> withAndWithoutOwner(Operation operation) {
     return List.of(
         Operation.CODEC.encode(operation),
-        Operation.CODEC.encode(Operation.owned(OWNER, operation)));
+        Operation.CODEC.encode(Operation.owned(OWNER.stored(), operation)));
   }
 
   @Test

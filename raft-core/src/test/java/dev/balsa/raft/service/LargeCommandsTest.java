@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.sun.management.ThreadMXBean;
 import dev.balsa.raft.digest.Sha256;
 import dev.balsa.raft.service.RejectedException.Reason;
+import dev.balsa.raft.service.codec.Encoding;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -169,7 +170,7 @@ class LargeCommandsTest {
           List.of(
               new Operation.Plain(payload),
               new Operation.Sequenced(machine.open(), 1, 0, payload),
-              Operation.owned(new Session.Owner(7, 50, false), new Operation.Fenced(0, keyed)))) {
+              Operation.owned(new Session.Owner(7, 50, false).stored(), new Operation.Fenced(0, keyed)))) {
         byte[] entry = Operation.CODEC.encode(operation);
         byte[] logged = entry.clone();
 

@@ -3,9 +3,9 @@ package dev.balsa.raft.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.load.Origin;
 import dev.balsa.raft.load.Source;
 import dev.balsa.raft.service.control.TypedControl;
+import dev.balsa.raft.service.port.PortAttempts;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +34,7 @@ class LineLifecycleTest {
   }
 
   private TypedClient<Long, Long> clientOf(Object caller, boolean isPatient) {
-    return Origin.attemptsOf(slow.handle(leader).client(), new Connection(caller, isPatient));
+    return PortAttempts.of(slow.handle(leader).client(), new Connection(caller, isPatient));
   }
 
   private void finish(List<? extends CompletableFuture<?>> calls) {

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.service.Deployment.Release;
+import dev.balsa.raft.service.codec.DerivedCodecs;
+import dev.balsa.raft.service.codec.StateHasher;
 import dev.balsa.raft.service.snapshot.SnapshotMode;
 import java.io.DataOutputStream;
 import java.io.IOException;

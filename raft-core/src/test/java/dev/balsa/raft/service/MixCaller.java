@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import dev.balsa.raft.load.Origin;
 import dev.balsa.raft.load.Source;
+import dev.balsa.raft.service.port.PortAttempts;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -112,7 +112,7 @@ final class MixCaller {
         return cluster.proposeBytes(member, millis);
       }
       var handle = cluster.handle(shard, member);
-      TypedClient<Long, Long> client = Origin.attemptsOf(handle.client(), this);
+      TypedClient<Long, Long> client = PortAttempts.of(handle.client(), this);
       return switch (way) {
         case PLAIN -> client.propose(millis);
         case KEY -> client.proposeOnce(name + " " + keys++, millis);

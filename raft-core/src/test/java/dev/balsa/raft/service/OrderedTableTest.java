@@ -96,12 +96,12 @@ class OrderedTableTest {
   @Test
   void anotherCallerCanNeitherUseNorEndABoundSession() throws IOException {
     Session.Owner owner = new Session.Owner(5, 50, true);
-    log.apply(Operation.owned(owner, OPEN));
+    log.apply(Operation.owned(owner.stored(), OPEN));
     log.restart();
 
     assertThat(log.apply(command(9, 8)).rejection).hasMessageContaining("another caller");
-    assertThat(rejectionOf(Operation.owned(owner, command(2, 0)))).isEqualTo(Reason.OUT_OF_ORDER);
-    assertThat(log.apply(Operation.owned(owner, command(1, 0))).value()).isEqualTo(1);
+    assertThat(rejectionOf(Operation.owned(owner.stored(), command(2, 0)))).isEqualTo(Reason.OUT_OF_ORDER);
+    assertThat(log.apply(Operation.owned(owner.stored(), command(1, 0))).value()).isEqualTo(1);
     assertThat(sessionRow())
         .isEqualTo("0".repeat(32) + "00000000000000053201" + "0000000000000001");
   }

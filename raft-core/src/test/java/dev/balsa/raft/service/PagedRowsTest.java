@@ -4,6 +4,7 @@ package dev.balsa.raft.service;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import dev.balsa.raft.service.codec.Encoding;
 import dev.balsa.raft.service.snapshot.PagedRows;
 import dev.balsa.raft.spi.StateMachine.Snapshot;
 import java.io.OutputStream;

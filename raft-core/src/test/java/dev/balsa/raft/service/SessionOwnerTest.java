@@ -33,7 +33,7 @@ class SessionOwnerTest {
   private Log log = new Log(new Total.InMemory());
 
   private Applied<Long> as(Owner owner, Operation operation) {
-    return log.apply(Operation.owned(owner, operation));
+    return log.apply(Operation.owned(owner.stored(), operation));
   }
 
   private static Operation inSession(long session, long sequence, long acknowledged) {
@@ -113,12 +113,12 @@ class SessionOwnerTest {
       Operation operation =
           switch (i == 0 ? -1 : random.nextInt(8)) {
             case -1 -> new Operation.RestampingLimits(SMALL);
-            case 0 -> Operation.owned(owner, new Operation.Open());
-            case 1 -> Operation.owned(owner, new Operation.Close(session));
-            case 2 -> Operation.owned(owner, keyed("k" + random.nextInt(30)));
+            case 0 -> Operation.owned(owner.stored(), new Operation.Open());
+            case 1 -> Operation.owned(owner.stored(), new Operation.Close(session));
+            case 2 -> Operation.owned(owner.stored(), keyed("k" + random.nextInt(30)));
             case 3 -> new Operation.Tick((now += 1000) - 1000, 1000);
             default ->
-                Operation.owned(owner, inSession(session, i, random.nextInt(9) == 0 ? i - 1 : 0));
+                Operation.owned(owner.stored(), inSession(session, i, random.nextInt(9) == 0 ? i - 1 : 0));
           };
       Applied<Long> applied = log.apply(operation);
       assertThat(restarting.apply(operation)).hasToString(applied.toString());

@@ -4,6 +4,8 @@ package dev.balsa.raft.service;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.service.codec.DerivedCodecs;
+import dev.balsa.raft.service.codec.Payload;
 import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shapes;
@@ -105,9 +107,9 @@ class StoredFormatTest {
         new Operation.Tick(1, 2, 3), "01 05 0000000000000001 0000000000000002 0000000000000003");
     assertEntry(new Operation.Open(), "01 03");
     Session.Owner owner = new Session.Owner(5, 50, true);
-    assertEntry(Operation.owned(owner, new Operation.Open()), "01 10 0000000000000005 32 01 01 03");
+    assertEntry(Operation.owned(owner.stored(), new Operation.Open()), "01 10 0000000000000005 32 01 01 03");
     assertEntry(
-        Operation.owned(owner, new Operation.Fenced(9, new Operation.Keyed("k", payload))),
+        Operation.owned(owner.stored(), new Operation.Fenced(9, new Operation.Keyed("k", payload))),
         "01 10 0000000000000005 32 01 01 09 0000000000000009 00000001 6b ab");
     assertEntry(new Operation.Close(7), "01 04 0000000000000007");
     assertEntry(new Operation.Tick(1, 2), "01 05 0000000000000001 0000000000000002");

@@ -2,7 +2,6 @@
 package dev.balsa.raft.wal;
 
 import dev.balsa.raft.spi.Diagnosis;
-import dev.balsa.raft.wal.format.CorruptionErrors;
 import java.io.IOException;
 
 /**
@@ -11,11 +10,6 @@ import java.io.IOException;
  */
 public final class WalException extends IOException implements Diagnosis {
   private static final long serialVersionUID = 1;
-
-  static {
-    CorruptionErrors.register(
-        (finding, advice, cause) -> new WalException(finding, advice, cause, true));
-  }
 
   private final String finding;
   private final boolean isDamage;
@@ -31,6 +25,16 @@ public final class WalException extends IOException implements Diagnosis {
   }
 
   /** With this message and cause, which may be null. */
+  /**
+   * An exception that reports corruption, so that {@link #isDamage} is true.
+   *
+   * @param advice what follows the finding in the message; may be empty
+   * @param cause may be null
+   */
+  public static WalException corruption(String finding, String advice, Throwable cause) {
+    return new WalException(finding, advice, cause, true);
+  }
+
   private WalException(String finding, String advice, Throwable cause, boolean isDamage) {
     super(advice.isEmpty() ? finding : finding + advice, cause);
     this.finding = String.valueOf(finding);

@@ -44,7 +44,7 @@ final class AddCommand extends ReplicaCommands.OnGroup {
             .setClientAddress(clientAddress.strip())
             .build();
     Calls calls = tool.connect(group.id);
-    if (AdminTool.meansHosts(calls, group)) {
+    if (Tool.meansHosts(calls, group)) {
       if (isPromoting) {
         throw new IllegalArgumentException(
             "the catalog of a service with shards chooses its own voters; leave out --promote");

@@ -6,21 +6,14 @@ import dev.balsa.remote.proto.GroupReport;
 import dev.balsa.remote.proto.MoveRequest;
 import dev.balsa.remote.proto.Placement;
 import dev.balsa.remote.proto.ShardReport;
-import dev.balsa.remote.proto.Target;
 import dev.balsa.remote.proto.VersionRequest;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.function.LongPredicate;
 import org.jspecify.annotations.NullMarked;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -64,21 +57,11 @@ import picocli.CommandLine.ScopeType;
     synopsisSubcommandLabel = "COMMAND",
     footer =
         "%nExit status: 0 done, 1 refused, 2 usage error, 3 outcome unknown, 4 replicas differ, 5 to 7 not healthy.")
-public final class AdminTool {
-  @Mixin final Endpoints endpoints = new Endpoints();
-  @Mixin final Terminal terminal;
+public final class AdminTool extends Tool {
 
   @SuppressWarnings("NullAway.Init") // set by picocli
   @CommandLine.Spec
   private CommandLine.Model.CommandSpec spec;
-
-  @Option(
-      names = {"-t", "--timeout"},
-      paramLabel = "DURATION",
-      scope = ScopeType.INHERIT,
-      description =
-          "How long to wait for a call, and to retry it, such as 10s or 2m; 30s by default. A running move, resize, drain, rebalance, check, replacement, recovery, copy, backup or restore has no limit.")
-  Duration timeout = Duration.ofSeconds(30);
 
   @Option(
       names = {"-h", "--help"},
@@ -90,18 +73,8 @@ public final class AdminTool {
   @Option(names = "--version", versionHelp = true, description = "Show this tool's release.")
   boolean isVersion;
 
-  /** The option of the commands that can concern one group. */
-  static final class Group {
-    @Option(
-        names = {"-g", "--group"},
-        converter = Syntax.GroupId.class,
-        paramLabel = "ID",
-        description = "A group, a shard or 'catalog'. Not needed if the service has only one.")
-    long id;
-  }
-
   private AdminTool(Terminal terminal) {
-    this.terminal = terminal;
+    super(terminal);
   }
 
   /** Runs one command and exits. */
@@ -143,81 +116,6 @@ public final class AdminTool {
     terminal.warn(
         "the outcome is unknown, and the operation may continue; check 'status', 'members' or 'shards'");
     return 3;
-  }
-
-  /** For a command that changes the service. */
-  Calls connect(long group) throws InterruptedException {
-    Calls calls = connectToRead(group);
-    CopyCheck.requireOneProcessPerMember(endpoints, calls.survey(), group);
-    return calls;
-  }
-
-  Calls connectToRead(long group) throws InterruptedException {
-    Calls calls = survey(group);
-    if (group != 0) {
-      calls.survey().replicasOf(group); // refuses a group that runs nowhere
-    }
-    return calls;
-  }
-
-  private Calls survey(long group) throws InterruptedException {
-    return survey(group, /* isTolerant= */ false);
-  }
-
-  void requireTimeout() {
-    if (timeout.isNegative() || timeout.isZero()) {
-      throw new IllegalArgumentException(
-          "--timeout must be more than 0, but is " + timeout.toSeconds() + "s");
-    }
-  }
-
-  Calls survey(long group, boolean isTolerant) throws InterruptedException {
-    requireTimeout();
-    Survey survey = new Survey(endpoints, group, timeout, isTolerant);
-    survey
-        .silent()
-        .forEach(
-            host ->
-                terminal.warn(
-                    "host " + host.getId() + " does not answer: " + survey.whySilent(host)));
-    return new Calls(endpoints, survey, timeout);
-  }
-
-  /** The shards for which no running replica names any member, each with its hosts. */
-  Map<Long, Set<Long>> deadShards(Calls calls, long group) throws InterruptedException {
-    Survey survey = calls.survey();
-    LongPredicate runs =
-        id -> survey.replicas.containsKey(id) && survey.group(id).getMembersCount() > 0;
-    Map<Long, Set<Long>> dead = new TreeMap<>();
-    survey.answered.forEach(
-        (id, host) ->
-            host.report()
-                .getShardProblemsMap()
-                .keySet()
-                .forEach(shard -> dead.computeIfAbsent(shard, any -> new TreeSet<>()).add(id)));
-    if (survey.newest().getSharded() && (group == 0 || !runs.test(group))) {
-      try {
-        for (ShardReport shard :
-            calls.placementOn(group == 0 ? survey.leader(0) : survey.any(0, 0)).getShardsList()) {
-          dead.put(shard.getId(), new TreeSet<>(shard.getHostsList()));
-        }
-      } catch (AdminException e) {
-        terminal.warn("shards whose hosts are all down are not listed: " + e.getMessage());
-      }
-    }
-    dead.keySet().removeIf(id -> runs.test(id) || (group != 0 && id != group));
-    if (group != 0 && dead.isEmpty()) {
-      survey.replicasOf(group); // refuses a group that does not exist
-    }
-    return dead;
-  }
-
-  static Target target(long group, long member) {
-    return Target.newBuilder().setGroup(group).setMember(member).build();
-  }
-
-  static boolean meansHosts(Calls calls, Group group) {
-    return group.id == 0 && calls.survey().newest().getSharded();
   }
 
   @Command(description = "Show the help of the tool, or of one command.")

@@ -134,7 +134,7 @@ final class BackupCommands {
   static final class Take extends OnFile {
     private static final int ATTEMPTS = 3;
 
-    @Mixin final AdminTool.Group group = new AdminTool.Group();
+    @Mixin final Tool.Group group = new Tool.Group();
 
     @Option(
         names = "--without",

@@ -37,14 +37,14 @@ final class BackupFetcher {
     }
   }
 
-  private final AdminTool tool;
+  private final Tool tool;
   private final Calls calls;
   private final String activity;
 
   /** They are asked last from then on. */
   private final Set<Long> failedHosts = new HashSet<>();
 
-  BackupFetcher(AdminTool tool, Calls calls, String activity) {
+  BackupFetcher(Tool tool, Calls calls, String activity) {
     this.tool = tool;
     this.calls = calls;
     this.activity = activity;
@@ -142,7 +142,7 @@ final class BackupFetcher {
     long id = host.report().getId();
     tool.terminal.bar.show("host " + id + " is preparing group " + group);
     try (Chunks chunks =
-        new Chunks(tool.endpoints.backups(host.address()).fetch(AdminTool.target(group, 0)))) {
+        new Chunks(tool.endpoints.backups(host.address()).fetch(Tool.target(group, 0)))) {
       if (!chunks.fill()) {
         throw new AdminException("it has sent nothing");
       }

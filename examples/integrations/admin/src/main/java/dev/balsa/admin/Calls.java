@@ -211,7 +211,7 @@ final class Calls {
    */
   boolean promote(long group, long member) throws InterruptedException {
     try {
-      onLeader(group, stub -> stub.promote(AdminTool.target(group, member)));
+      onLeader(group, stub -> stub.promote(Tool.target(group, member)));
       return true;
     } catch (AdminException e) {
       // After any other failure, the leader may list a voter whose promotion has not committed.

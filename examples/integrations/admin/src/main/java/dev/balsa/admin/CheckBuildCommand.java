@@ -24,8 +24,8 @@ import picocli.CommandLine.ParentCommand;
     description = "Say whether the members would take a build, as a restart or as a new release.")
 @SuppressWarnings("NullAway.Init") // set by picocli
 final class CheckBuildCommand implements Callable<Integer> {
-  @ParentCommand AdminTool tool;
-  @Mixin AdminTool.Group group;
+  @ParentCommand Tool tool;
+  @Mixin Tool.Group group;
 
   @Parameters(
       arity = "1..*",

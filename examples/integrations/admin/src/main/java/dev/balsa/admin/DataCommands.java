@@ -23,9 +23,9 @@ import picocli.CommandLine.ParentCommand;
 abstract class DataCommands implements Callable<Integer> {
   @SuppressWarnings("NullAway.Init") // set by picocli
   @ParentCommand
-  AdminTool tool;
+  Tool tool;
 
-  @Mixin final AdminTool.Group group = new AdminTool.Group();
+  @Mixin final Tool.Group group = new Tool.Group();
 
   @Parameters(
       index = "0",

@@ -23,7 +23,7 @@ final class InitCommand implements Callable<Integer> {
 
   private static final long PAUSE_MILLIS = 250;
 
-  @ParentCommand AdminTool tool;
+  @ParentCommand Tool tool;
 
   @Override
   public Integer call() throws InterruptedException {

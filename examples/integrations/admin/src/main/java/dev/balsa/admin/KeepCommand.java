@@ -23,7 +23,7 @@ import picocli.CommandLine.ParentCommand;
         "Store the deployed release in a project, whose next build runs it until the raise.")
 @SuppressWarnings("NullAway.Init") // set by picocli
 final class KeepCommand implements Runnable {
-  @ParentCommand AdminTool tool;
+  @ParentCommand Tool tool;
 
   @Parameters(index = "0", paramLabel = "VERSION", description = "The one that 'groups' shows.")
   int version;

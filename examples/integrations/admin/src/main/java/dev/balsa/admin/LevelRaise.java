@@ -33,7 +33,7 @@ final class LevelRaise {
       if (before.group(group).getFeatureLevel() < level) {
         terminal.progress("group " + group, "raising to level " + level);
       }
-      calls.onLeader(group, stub -> stub.raiseFeatureLevel(AdminTool.target(group, 0)));
+      calls.onLeader(group, stub -> stub.raiseFeatureLevel(Tool.target(group, 0)));
     }
     Survey after = calls.refresh();
     for (long group : groups) {

@@ -246,7 +246,7 @@ final class PlacementCommands {
       if (isConfirmed(Listings.unexpected(found), warnings, consequence)) {
         for (StoredReplica each : found) {
           long id = each.getGroup();
-          run(calls, id, stub -> stub.discardReplica(AdminTool.target(id, host)), "discarded");
+          run(calls, id, stub -> stub.discardReplica(Tool.target(id, host)), "discarded");
         }
       }
       return 0;
@@ -256,7 +256,7 @@ final class PlacementCommands {
       return settle(
           shard,
           "deletes that replica, which may hold writes that the shard lacks",
-          stub -> stub.discardReplica(AdminTool.target(shard, host)),
+          stub -> stub.discardReplica(Tool.target(shard, host)),
           "discarded");
     }
   }
@@ -273,7 +273,7 @@ final class PlacementCommands {
       return settle(
           shard,
           "serves the shard from that replica, without the writes that it lacks; other copies keep their files",
-          stub -> stub.reinstateReplica(AdminTool.target(shard, host)),
+          stub -> stub.reinstateReplica(Tool.target(shard, host)),
           "reinstated");
     }
   }

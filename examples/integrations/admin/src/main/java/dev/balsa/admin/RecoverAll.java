@@ -105,8 +105,8 @@ final class RecoverAll {
         id ->
             stub ->
                 isPreview
-                    ? stub.previewRecovery(AdminTool.target(id, 0))
-                    : stub.planRecovery(AdminTool.target(id, 0)),
+                    ? stub.previewRecovery(Tool.target(id, 0))
+                    : stub.planRecovery(Tool.target(id, 0)),
         refusals);
   }
 

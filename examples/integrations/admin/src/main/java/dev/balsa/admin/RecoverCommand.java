@@ -94,7 +94,7 @@ final class RecoverCommand extends PlacementCommands.OnShardOrCatalog {
     return Plans.ask(
             calls,
             List.of(group),
-            id -> stub -> stub.planRecovery(AdminTool.target(id, source)),
+            id -> stub -> stub.planRecovery(Tool.target(id, source)),
             refusals)
         .get(group);
   }

@@ -27,11 +27,11 @@ final class ReplicaCommands {
   abstract static class Subcommand implements Callable<Integer> {
     @SuppressWarnings("NullAway.Init") // set by picocli
     @ParentCommand
-    AdminTool tool;
+    Tool tool;
   }
 
   abstract static class OnGroup extends Subcommand {
-    @Mixin final AdminTool.Group group = new AdminTool.Group();
+    @Mixin final Tool.Group group = new Tool.Group();
 
     /** The id of the only group, or of the one that was named. */
     long oneGroup(Survey survey) {
@@ -73,7 +73,7 @@ final class ReplicaCommands {
       for (long id : calls.survey().replicas.keySet()) {
         CheckReport report;
         try {
-          report = calls.onRunning(id, stub -> stub.check(AdminTool.target(id, 0)));
+          report = calls.onRunning(id, stub -> stub.check(Tool.target(id, 0)));
         } catch (AdminException e) {
           tool.terminal.warn("group " + id + " was not checked: " + e.getMessage());
           status = Math.max(status, 1);
@@ -129,7 +129,7 @@ final class ReplicaCommands {
   private static HaltReport haltOf(Calls calls, Survey.Host host, long group)
       throws InterruptedException {
     try {
-      return calls.onHost(host, stub -> stub.getHalted(AdminTool.target(group, 0)));
+      return calls.onHost(host, stub -> stub.getHalted(Tool.target(group, 0)));
     } catch (AdminException e) {
       throw new AdminException(String.valueOf(e.getMessage())); // a read has no unknown outcome
     }
@@ -220,10 +220,10 @@ final class ReplicaCommands {
       if (source != 0) {
         // Until it is chosen in this way, an odd member supplies nothing and gives up leadership.
         Survey.Host odd = calls.survey().host(source);
-        calls.onHost(odd, stub -> stub.transferLeadership(AdminTool.target(id, source)));
+        calls.onHost(odd, stub -> stub.transferLeadership(Tool.target(id, source)));
         calls.transfer(id, source);
       }
-      calls.onHost(host, stub -> stub.replaceState(AdminTool.target(id, member)));
+      calls.onHost(host, stub -> stub.replaceState(Tool.target(id, member)));
       GroupReport replica = calls.refresh().replicasOf(id).get(member);
       while (replica != null && isBeingReplaced(replica)) {
         tool.terminal.progress("member " + member, "waiting for the leader's state");
@@ -282,7 +282,7 @@ final class ReplicaCommands {
     public Integer call() throws InterruptedException {
       Calls calls = tool.connect(0); // the shard may run nowhere
       calls.onHost(
-          calls.survey().host(host), stub -> stub.restartReplica(AdminTool.target(shard, host)));
+          calls.survey().host(host), stub -> stub.restartReplica(Tool.target(shard, host)));
       tool.terminal.done("the replica of shard " + shard + " on host " + host + " has started");
       return 0;
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.jdbc.dialect.SqlText;
 import dev.balsa.raft.query.AdminSql;
 import dev.balsa.raft.spi.Report;
 import org.jspecify.annotations.NullMarked;

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.jdbc.dialect.Sql;
+import dev.balsa.jdbc.dialect.SqlText;
+import dev.balsa.jdbc.sqlite.ProcessCounters;
+import dev.balsa.jdbc.sqlite.SqliteInterrupter;
 import dev.balsa.raft.query.AdminSql.Answer;
 import dev.balsa.raft.query.QueryGuard;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.jdbc.dialect.SqlTimes;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.math.MathContext;

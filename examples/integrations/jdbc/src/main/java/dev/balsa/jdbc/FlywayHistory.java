@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.jdbc.dialect.Sql;
+import dev.balsa.jdbc.dialect.SqlText;
 import dev.balsa.raft.service.Migration;
 import java.nio.charset.StandardCharsets;
 import java.sql.ResultSet;
@@ -19,7 +21,7 @@ import org.jspecify.annotations.NullMarked;
  * counts as version 1, so the next raise would run them again.
  */
 @NullMarked
-final class FlywayHistory {
+public final class FlywayHistory {
   /** An application can give the table another name. */
   private static final String TABLES =
       "SELECT name FROM sqlite_master t WHERE type = 'table' AND rootpage > 0 AND (lower(name) = 'flyway_schema_history'"
@@ -66,7 +68,7 @@ final class FlywayHistory {
 
   private FlywayHistory() {}
 
-  static void requireNotRun(Sql sql, List<Migration> pending) throws SQLException {
+  public static void requireNotRun(Sql sql, List<Migration> pending) throws SQLException {
     for (String table : sql.strings(TABLES)) {
       List<Run> runs = new ArrayList<>(sql.query("SELECT * FROM " + SqlText.quote(table), Run::of));
       runs.removeIf(Run::hasFailed);

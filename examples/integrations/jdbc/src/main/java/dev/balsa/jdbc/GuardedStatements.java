@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.jdbc.dialect.Dialect;
+import dev.balsa.jdbc.dialect.Interrupter;
+import dev.balsa.jdbc.dialect.Sql;
 import dev.balsa.raft.query.QueryGuard;
 import java.io.File;
 import java.sql.SQLException;
@@ -26,9 +29,9 @@ final class GuardedStatements {
   private boolean wasStopped;
 
   /** {@code growing} is the directory of a WAL that grows while these statements run, if any. */
-  GuardedStatements(SqlDatabase database, Sql sql, @Nullable File growing) throws SQLException {
+  GuardedStatements(Dialect database, Sql sql, @Nullable File growing) throws SQLException {
     interrupter =
-        database.isH2() ? new H2Interrupter(sql) : SqliteInterrupter.on(database, sql, growing);
+        database.interrupter(sql, growing);
   }
 
   boolean isIdle() {

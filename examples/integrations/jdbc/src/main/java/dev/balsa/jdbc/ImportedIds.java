@@ -1,6 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.jdbc.dialect.Dialect;
+import dev.balsa.jdbc.dialect.Schema;
+import dev.balsa.jdbc.dialect.Sql;
+import dev.balsa.jdbc.dialect.SqlText;
+import dev.balsa.jdbc.dialect.StepRules;
+import dev.balsa.jdbc.sqlite.SqliteSchemaCopy;
+import dev.balsa.jdbc.sqlite.SqliteSpace;
 import dev.balsa.raft.service.Migration;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -17,7 +24,7 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 final class ImportedIds {
-  private static final Logger LOG = LoggerFactory.getLogger(JdbcMachine.class);
+  private static final Logger LOG = LoggerFactory.getLogger(Dialect.LOGGER);
 
   /** The key is null unless it is an alias of the rowid. Any other primary key has an index. */
   private static final String ROWID_TABLES =
@@ -111,7 +118,7 @@ final class ImportedIds {
                     SqlText.of(row.getString(2), /* isH2= */ false),
                     row.getString(3) == null ? "" : row.getString(3)))
         .stream()
-        .filter(table -> !SqlDatabase.isInternal(table.name))
+        .filter(table -> !Dialect.isInternal(table.name))
         .toList();
   }
 

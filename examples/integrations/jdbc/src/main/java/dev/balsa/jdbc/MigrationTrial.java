@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.jdbc.dialect.Dialect;
+import dev.balsa.jdbc.dialect.Sql;
+import dev.balsa.jdbc.sqlite.Sqlite;
+import dev.balsa.jdbc.sqlite.SqliteImport;
 import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.service.RejectedException;
 import java.io.IOException;
@@ -21,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param file the database's file, beside which H2 writes a temporary one
  */
 @NullMarked
-record MigrationTrial(SqlDatabase database, SchemaMistakes mistakes, Sql original, Path file) {
+record MigrationTrial(Dialect database, SchemaMistakes mistakes, Sql original, Path file) {
   /** Why the migrations fail; null if they do not. Throws if the trial itself fails. */
   @Nullable String failureOf(List<Migration> migrations) throws IOException, SQLException {
     String placeholder =
@@ -31,9 +35,7 @@ record MigrationTrial(SqlDatabase database, SchemaMistakes mistakes, Sql origina
       return placeholder;
     }
     try (Sql copy =
-            database.isH2()
-                ? H2Dump.emptyCopy(original, scratch())
-                : SqliteSchemaCopy.of(original);
+            database.emptyCopy(original, scratch());
         SqlMigration trial = SqlMigration.trial(database, copy)) {
       try {
         Set<String> unwritable = unwritableTables(copy).keySet();

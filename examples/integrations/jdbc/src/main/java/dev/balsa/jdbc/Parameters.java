@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Stored commands depend on these rules, so they must never change.
  */
 @NullMarked
-final class Parameters {
+public final class Parameters {
   /** H2's limit. It expands an exponent before it checks that. */
   private static final int MAX_DIGITS = 100_000;
 

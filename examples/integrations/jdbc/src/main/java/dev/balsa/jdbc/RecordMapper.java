@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Implements {@link RowMapper#of}. Stored commands depend on these rules. Immutable. */
 @NullMarked
-final class RecordMapper<T> implements RowMapper<T> {
+public final class RecordMapper<T> implements RowMapper<T> {
   static final ClassValue<RecordMapper<?>> BY_TYPE =
       new ClassValue<>() {
         @Override
@@ -81,7 +81,7 @@ final class RecordMapper<T> implements RowMapper<T> {
    *
    * @param version the application version; a component of a later one may lack its column
    */
-  RowMapper<T> forColumns(ResultSetMetaData result, IntSupplier version) throws SQLException {
+  public RowMapper<T> forColumns(ResultSetMetaData result, IntSupplier version) throws SQLException {
     List<String> labels = new ArrayList<>();
     for (int column = 1; column <= result.getColumnCount(); column++) {
       labels.add(result.getColumnLabel(column));

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.jdbc.dialect.Dialect;
+import dev.balsa.jdbc.dialect.Schema;
+import dev.balsa.jdbc.dialect.Sql;
+import dev.balsa.jdbc.dialect.SqlText;
+import dev.balsa.jdbc.sqlite.SqliteSchemaCopy;
 import dev.balsa.raft.health.DatabaseNotes.Origin;
 import java.sql.SQLException;
 import java.util.List;
@@ -16,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <p>SQL that has run elsewhere cannot be edited, so a new replica of it is not refused.
  */
 @NullMarked
-record SchemaMistakes(SqlDatabase database, Origin origin) {
+record SchemaMistakes(Dialect database, Origin origin) {
   static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{[^{}\\p{Cc}]{1,100}}");
 
   private static final Pattern TOKEN =

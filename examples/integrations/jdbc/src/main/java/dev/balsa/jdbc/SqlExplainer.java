@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.jdbc.dialect.Dialect;
+import dev.balsa.jdbc.dialect.Sql;
+import dev.balsa.jdbc.sqlite.SqliteSpace;
 import dev.balsa.raft.health.StatementTimes;
 import java.nio.file.Path;
 import java.sql.PreparedStatement;
@@ -18,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *     changes()} on this member alone, so it gets a connection of its own.
  */
 @NullMarked
-record SqlExplainer(SqlDatabase database, Sql sql, @Nullable Path file)
+record SqlExplainer(Dialect database, Sql sql, @Nullable Path file)
     implements StatementTimes.Explainer {
   /**
    * H2's plan is the statement with its literals, and a comment for each table that begins with the

@@ -3,12 +3,20 @@ package dev.balsa.jdbc;
 
 import static dev.balsa.raft.model.GatedFeature.NEW_COLUMN_REFUSALS;
 
+import dev.balsa.jdbc.dialect.Dialect;
+import dev.balsa.jdbc.dialect.Schema;
+import dev.balsa.jdbc.dialect.Sql;
+import dev.balsa.jdbc.dialect.SqlClock;
+import dev.balsa.jdbc.dialect.SqlText;
+import dev.balsa.jdbc.dialect.StepRules;
+import dev.balsa.jdbc.dialect.Violation;
+import dev.balsa.jdbc.h2.H2Functions;
+import dev.balsa.jdbc.sqlite.SqliteMigration;
 import dev.balsa.raft.service.GroupSettings;
 import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.service.RejectedException;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -39,7 +47,7 @@ final class SqlMigration implements AutoCloseable {
   private static final int H2_COLUMN_CONTAINS_NULL = 90081;
 
   private final Sql sql;
-  private final SqlDatabase database;
+  private final Dialect database;
   private final SqlClock clock;
   private final boolean isStrict;
 
@@ -55,7 +63,7 @@ final class SqlMigration implements AutoCloseable {
   /** When the migration to each version began, in nanoseconds. */
   private final NavigableMap<Integer, Long> starts = new TreeMap<>();
 
-  SqlMigration(SqlDatabase database, Sql sql, SqlClock clock, GroupSettings settings) {
+  SqlMigration(Dialect database, Sql sql, SqlClock clock, GroupSettings settings) {
     this(
         database,
         sql,
@@ -66,12 +74,12 @@ final class SqlMigration implements AutoCloseable {
   }
 
   /** For a {@link MigrationTrial}. */
-  static SqlMigration trial(SqlDatabase database, Sql copy) {
+  static SqlMigration trial(Dialect database, Sql copy) {
     return new SqlMigration(database, copy, new SqlClock(1, true, true), false, false, true);
   }
 
   private SqlMigration(
-      SqlDatabase database,
+      Dialect database,
       Sql sql,
       SqlClock clock,
       boolean isStrict,
@@ -185,15 +193,8 @@ final class SqlMigration implements AutoCloseable {
       }
       return;
     }
-    execute(sql, isStrict ? H2Functions.withReplicatedClock(text) : text);
+    sql.executeAny(isStrict ? H2Functions.withReplicatedClock(text) : text);
     Schema.recordMigrated(List.of(statement), sql); // the next one is checked against it
-  }
-
-  static void execute(Sql sql, String text) throws SQLException {
-    try (Statement statement = sql.connection().createStatement()) {
-      // ADD COLUMN checks the existing rows in a query, which has a result.
-      statement.execute(text);
-    }
   }
 
   private @Nullable Violation violationIn(SQLException failure, SqlText statement, Schema schema)

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.jdbc.dialect.Dialect;
+import dev.balsa.jdbc.dialect.StackReserve;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -19,13 +21,13 @@ public final class SqlReader {
     <T> List<T> query(int limit, String text, RowMapper<T> mapper, @Nullable Object[] parameters);
   }
 
-  private final SqlDatabase database;
+  private final Dialect database;
   private final int version;
   private final Instant now;
   private final Thread thread = Thread.currentThread();
   private @Nullable Source source;
 
-  SqlReader(SqlDatabase database, Source source, int version, Instant now) {
+  SqlReader(Dialect database, Source source, int version, Instant now) {
     this.database = database;
     this.source = source;
     this.version = version;

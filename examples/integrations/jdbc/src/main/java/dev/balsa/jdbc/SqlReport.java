@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.jdbc.dialect.Dialect;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.query.ReportScope;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /** See {@link JdbcMachine#sqlReport}. The suppliers belong to the machine, and to its thread. */
 @NullMarked
 record SqlReport<T extends @Nullable Object>(
-    SqlDatabase database,
+    Dialect database,
     Supplier<Statements> statements,
     Runnable commit,
     IntSupplier version,

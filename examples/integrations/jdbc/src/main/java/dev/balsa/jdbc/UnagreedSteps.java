@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.jdbc.dialect.Schema;
+import dev.balsa.jdbc.dialect.Sql;
+import dev.balsa.jdbc.dialect.SqlText;
+import dev.balsa.jdbc.dialect.StepRules;
+import dev.balsa.jdbc.dialect.Violation;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.jdbc.dialect.Dialect;
+import dev.balsa.jdbc.dialect.Journal;
+import dev.balsa.jdbc.dialect.ParsedStatement;
+import dev.balsa.jdbc.dialect.Sql;
+import dev.balsa.jdbc.dialect.SqlText;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Set;
@@ -27,7 +32,7 @@ final class WriteEffects {
           SQLiteErrorCode.SQLITE_CONSTRAINT_NOTNULL,
           SQLiteErrorCode.SQLITE_CONSTRAINT_FOREIGNKEY);
 
-  private final SqlDatabase database;
+  private final Dialect database;
   private final Sql sql;
   private final Journal journal;
   private @Nullable Traits schema;
@@ -43,7 +48,7 @@ final class WriteEffects {
    */
   private record Traits(boolean isPlain, boolean hasSequences, boolean hasKeyActions) {}
 
-  WriteEffects(SqlDatabase database, Sql sql, Journal journal) {
+  WriteEffects(Dialect database, Sql sql, Journal journal) {
     this.database = database;
     this.sql = sql;
     this.journal = journal;
@@ -59,7 +64,7 @@ final class WriteEffects {
 
   /** Runs a write that the journal records with these values. */
   <T> T watch(
-      Statements.Parsed statement, @Nullable Object[] values, GuardedStatements.Work<T> write)
+      ParsedStatement statement, @Nullable Object[] values, GuardedStatements.Work<T> write)
       throws SQLException {
     // Beside RETURNING, a row mapper can run other statements.
     boolean isProvable =

@@ -74,7 +74,7 @@ class AdminMemoryTest {
     for (int run = 0; run < 4; run++) {
       outcomes.add(
           group
-              .report(m -> AdminSql.sourceOf(m).orElseThrow().report(STATEMENT, 9, 999))
+              .report(m -> new AdminSqlSource(m).report(STATEMENT, 9, 999))
               .handle((answer, failure) -> String.valueOf(failure))
               .join());
     }

@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.jdbc.sqlite.ProcessCounters;
 import dev.balsa.raft.query.AdminSql;
 import dev.balsa.raft.service.TypedGroup;
 import java.io.IOException;
@@ -45,7 +46,7 @@ class AdminStatementTest {
   }
 
   private AdminSql.Answer run(String text) {
-    return group.report(m -> AdminSql.sourceOf(m).orElseThrow().report(text, 9, 999)).join();
+    return group.report(m -> new AdminSqlSource(m).report(text, 9, 999)).join();
   }
 
   private void assertFails(String text, String why) {
@@ -76,7 +77,6 @@ class AdminStatementTest {
     assertThat(run("SELECT * FROM t, pragma_soft_heap_limit; -- ;").rows()).hasToString("[[1, 0]]");
     assertThat(run("EXPLAIN QUERY PLAN DELETE FROM t WHERE a = ?").toString()).contains("by_a");
     assertThat(run("SELECT name FROM sqlite_master").toString()).contains("by_a");
-    assertThat(AdminSql.sourceOf(new Scripted(SqlDatabase.h2(), List.of()))).isEmpty();
   }
 
   @Test
@@ -135,7 +135,7 @@ class AdminStatementTest {
     long before = ProcessCounters.nativeBytes();
     String rows = "SELECT zeroblob(3000000 + i) b FROM n ORDER BY -i";
     var answer =
-        group.report(m -> AdminSql.sourceOf(m).orElseThrow().report(count(100) + rows, 1, 999));
+        group.report(m -> new AdminSqlSource(m).report(count(100) + rows, 1, 999));
     long peak = before;
     while (!answer.isDone()) {
       peak = Math.max(peak, ProcessCounters.nativeBytes());
@@ -163,9 +163,8 @@ class AdminStatementTest {
   @Test
   void logsNoLiteral() {
     String text = "SELECT t.\"a\", 'x''y', x'0f', 1.5e3, \"zoe\" /* pin */ FROM \"t\" LIMIT 0x7";
-    assertThat(AdminSql.sourceOf(new Scripted(SqlDatabase.sqlite(), List.of())))
-        .map(source -> source.withoutLiterals(text))
-        .hasValue("SELECT t.\"a\", ?, ?, ?, ? FROM \"t\" LIMIT ?");
+    assertThat(new AdminSqlSource(new Scripted(SqlDatabase.sqlite(), List.of())).withoutLiterals(text))
+.isEqualTo("SELECT t.\"a\", ?, ?, ?, ? FROM \"t\" LIMIT ?");
   }
 
   @Test

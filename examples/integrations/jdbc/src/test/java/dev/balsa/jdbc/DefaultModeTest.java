@@ -190,7 +190,7 @@ class DefaultModeTest {
     try (Stream<Path> files = Files.walk(root.resolve("machine1"))) {
       source =
           files
-              .filter(file -> file.endsWith(SqlDatabase.sqlite().fileName))
+              .filter(file -> file.endsWith(SqlDatabase.sqlite().dialect.fileName))
               .findAny()
               .orElseThrow();
     }

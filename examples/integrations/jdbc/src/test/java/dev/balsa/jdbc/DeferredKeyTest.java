@@ -4,6 +4,7 @@ package dev.balsa.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.jdbc.dialect.Sql;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.DriverManager;

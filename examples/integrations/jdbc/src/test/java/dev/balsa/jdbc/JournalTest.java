@@ -4,6 +4,9 @@ package dev.balsa.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.jdbc.dialect.Journal;
+import dev.balsa.jdbc.dialect.Sql;
+import dev.balsa.jdbc.sqlite.SqliteSpace;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,10 +22,10 @@ class JournalTest {
   void afterTheFirstUndoALongTransactionIsNotRepeatedWhole(@TempDir Path directory)
       throws Exception {
     SqlDatabase database = SqlDatabase.sqlite();
-    try (Sql sql = database.connect(directory.resolve("state.sqlite"))) {
+    try (Sql sql = database.dialect.connect(directory.resolve("state.sqlite"))) {
       sql.execute("CREATE TABLE t (n)");
       sql.commit();
-      Journal journal = new Journal(database, sql);
+      Journal journal = new Journal(database.dialect, sql);
       List<Long> repeated = new ArrayList<>();
       for (int transaction = 0; transaction < 2; transaction++) {
         for (int command = 0; command <= 10; command++) {
@@ -46,10 +49,10 @@ class JournalTest {
   void aRollbackClauseThatDiscardsASavepointIsRememberedAfterTheCommit(@TempDir Path directory)
       throws Exception {
     SqlDatabase database = SqlDatabase.sqlite();
-    try (Sql sql = database.connect(directory.resolve("state.sqlite"))) {
+    try (Sql sql = database.dialect.connect(directory.resolve("state.sqlite"))) {
       sql.execute("CREATE TABLE t (n UNIQUE ON CONFLICT ROLLBACK)");
       sql.commit();
-      Journal journal = new Journal(database, sql);
+      Journal journal = new Journal(database.dialect, sql);
       journal.run(INSERT);
       journal.save();
       assertThat(journal.keepsSavepoints()).isTrue();

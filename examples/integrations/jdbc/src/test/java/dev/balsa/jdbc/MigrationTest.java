@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.contract.ManualCluster;
+import dev.balsa.jdbc.dialect.Schema;
+import dev.balsa.jdbc.dialect.Sql;
+import dev.balsa.jdbc.dialect.SqlClock;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RefusedException;
@@ -344,10 +347,10 @@ class MigrationTest {
   @Test
   void belowLevelFiveAGeneratedColumnIsNotComputed() throws SQLException {
     try (Sql sql = new Sql(DriverManager.getConnection("jdbc:sqlite::memory:"))) {
-      new Schema(database, STEPS).runFrom(0, sql);
+      new Schema(database.dialect, STEPS).runFrom(0, sql);
       sql.execute("INSERT INTO users VALUES (1, 'no JSON', NULL)");
       GroupSettings levelFour = new GroupSettings(true, true, List.of(), 4);
-      try (SqlMigration migration = new SqlMigration(database, sql, SqlClock.LOCAL, levelFour)) {
+      try (SqlMigration migration = new SqlMigration(database.dialect, sql, SqlClock.LOCAL, levelFour)) {
         migration.run(List.of(Migration.sql(2, "ALTER TABLE users ADD kind AS (email ->> 'a')")));
       }
       assertThatThrownBy(() -> sql.strings("SELECT kind FROM users"))

@@ -239,7 +239,7 @@ class PlainSqliteComparisonTest {
   private static void checkHalt(Replica replica, List<Call> command, int seed) throws Exception {
     assertThatThrownBy(() -> replica.run(body(command)), "seed %s: %s", seed, command)
         .hasMessageContaining("cannot run")
-        .satisfies(halt -> assertThat(SqlDatabase.sqlite().faultIn(halt)).isNull());
+        .satisfies(halt -> assertThat(SqlDatabase.sqlite().dialect.faultIn(halt)).isNull());
     assertThat(replica.reopenAfterFailure()).isEqualTo(replica.index);
   }
 

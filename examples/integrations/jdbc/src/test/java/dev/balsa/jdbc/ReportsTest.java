@@ -6,6 +6,8 @@ import static dev.balsa.raft.waiting.Waits.awaitSuccess;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.balsa.jdbc.dialect.Sql;
+import dev.balsa.jdbc.sqlite.SqliteSpace;
 import dev.balsa.raft.health.DatabaseNotes;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftException;

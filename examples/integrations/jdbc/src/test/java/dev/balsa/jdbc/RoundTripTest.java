@@ -94,7 +94,7 @@ class RoundTripTest {
     for (SqlDatabase database : List.of(SqlDatabase.sqlite(), SqlDatabase.h2())) {
       String table =
           "CREATE TABLE v (id INT, s VARCHAR, n BIGINT, f DOUBLE PRECISION, d %s, b BOOLEAN, y VARBINARY, u UUID, dt DATE, tm TIME(9), ts TIMESTAMP(9))"
-              .formatted(database.isH2() ? "DECFLOAT" : "DECIMAL");
+              .formatted(database.dialect.isH2() ? "DECFLOAT" : "DECIMAL");
       for (int mode = 0; mode < 4; mode++) {
         Path directory = root.resolve("m" + REPLICAS.size());
         Replica replica = new Replica(database, new Replica.Log(), directory, false, table).start();

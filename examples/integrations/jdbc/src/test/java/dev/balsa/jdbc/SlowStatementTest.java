@@ -3,6 +3,8 @@ package dev.balsa.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.jdbc.dialect.Sql;
+import dev.balsa.jdbc.sqlite.SqliteSpace;
 import dev.balsa.raft.health.StatementTimes;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.sched.HostLogger;
@@ -90,7 +92,7 @@ class SlowStatementTest {
       sql.execute("CREATE TABLE t (id INT)");
       sql.commit();
       sql.update("INSERT INTO t VALUES (1), (2)");
-      var explainer = new SqlExplainer(SqlDatabase.sqlite(), sql, file);
+      var explainer = new SqlExplainer(SqlDatabase.sqlite().dialect, sql, file);
       var clock = new AtomicLong();
       StatementTimes.begin(clock::get);
       StatementTimes times = StatementTimes.current();

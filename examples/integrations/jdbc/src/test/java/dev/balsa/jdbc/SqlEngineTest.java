@@ -3,6 +3,7 @@ package dev.balsa.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.jdbc.dialect.Sql;
 import dev.balsa.raft.health.DatabaseNotes;
 import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.service.Codec;
@@ -44,7 +45,7 @@ class SqlEngineTest {
   void theFactOfSqliteIsItsConversion() throws SQLException {
     DatabaseNotes notes = new DatabaseNotes();
     try (Sql sql = new Sql(DriverManager.getConnection("jdbc:sqlite::memory:"))) {
-      SqlEngine.describe(SqlDatabase.sqlite(), sql, notes);
+      SqlDatabase.sqlite().dialect.describe(sql, notes);
     }
     assertThat(notes.conversions).as(CHANGED).isEqualTo("SQLite with 1.1 * 3 = 3.3000000000000003");
     assertThat(notes.usesTimeZone || notes.usesWeek).isFalse();

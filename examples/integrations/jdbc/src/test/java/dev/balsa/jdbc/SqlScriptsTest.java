@@ -4,6 +4,7 @@ package dev.balsa.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.jdbc.dialect.SqlScripts;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.simulator.kit.TestMachine;
@@ -104,7 +105,7 @@ class SqlScriptsTest {
   @Test
   void aStepKeepsItsOwnTableThatAModuleCreatesOnlyOnDemand() {
     String step = "CREATE VIRTUAL TABLE notes USING fts3(body); CREATE TABLE notes_stat (n)";
-    assertThat(SqlScripts.ofStep(SqlDatabase.sqlite(), step)).isEqualTo(step);
+    assertThat(SqlScripts.ofStep(SqlDatabase.sqlite().dialect, step)).isEqualTo(step);
   }
 
   @Test

@@ -6,7 +6,11 @@ import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.jdbc.SqliteWriteBuffer.Commit;
+import dev.balsa.jdbc.dialect.Sql;
+import dev.balsa.jdbc.sqlite.SqliteCheckpointer;
+import dev.balsa.jdbc.sqlite.SqliteSpace;
+import dev.balsa.jdbc.sqlite.SqliteWriteBuffer.Commit;
+import dev.balsa.jdbc.sqlite.WalCopier;
 import dev.balsa.raft.health.DatabaseNotes;
 import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.TransientStorageException;
@@ -93,7 +97,7 @@ class SqliteCheckpointerTest {
   void aFailedCheckpointIsReportedAndFailsTheNextCommit() throws Exception {
     Path file = directory.resolve("state.sqlite");
     CompletableFuture<IOException> reported = new CompletableFuture<>();
-    try (Sql sql = SqlDatabase.sqlite().connect(file);
+    try (Sql sql = SqlDatabase.sqlite().dialect.connect(file);
         var checkpointer =
             new SqliteCheckpointer(
                 sql, file, reported::complete, () -> false, new DatabaseNotes())) {
@@ -139,7 +143,7 @@ class SqliteCheckpointerTest {
   void aTransactionIsLongOnlyOnALargeFileWithAShortWalAndWhileItFitsTheCache() throws Exception {
     Path file = directory.resolve("state.sqlite");
     DatabaseNotes notes = new DatabaseNotes();
-    try (Sql sql = SqlDatabase.sqlite().connect(file);
+    try (Sql sql = SqlDatabase.sqlite().dialect.connect(file);
         var checkpointer = new SqliteCheckpointer(sql, file, failure -> {}, () -> true, notes)) {
       Callable<Boolean> isNextLong =
           () -> {
@@ -157,7 +161,7 @@ class SqliteCheckpointerTest {
       Thread.sleep(20); // the resolution of a file's time
       sql.execute("INSERT INTO t (content) VALUES (zeroblob(20000000))");
       assertThat(checkpointer.wantsCommit()).as("beyond the cache").isTrue();
-      try (Sql reader = SqlDatabase.sqlite().connect(file)) {
+      try (Sql reader = SqlDatabase.sqlite().dialect.connect(file)) {
         assertThat(reader.strings("SELECT id FROM t")).hasSize(1);
         assertThat(isNextLong.call()).isFalse();
         assertThat(isNextLong.call()).as("while a reader keeps the WAL long").isFalse();
@@ -181,7 +185,7 @@ class SqliteCheckpointerTest {
   @Tag("slow")
   void commitsGoOnWhileTheBacklogOfAReaderIsNotCopied() throws Exception {
     Path file = directory.resolve("state.sqlite");
-    try (Sql sql = SqlDatabase.sqlite().connect(file);
+    try (Sql sql = SqlDatabase.sqlite().dialect.connect(file);
         var checkpointer =
             new SqliteCheckpointer(sql, file, failure -> {}, () -> false, new DatabaseNotes())) {
       sql.execute(TABLE);
@@ -192,7 +196,7 @@ class SqliteCheckpointerTest {
             checkpointer.afterCommit(QUICK);
             return Files.size(file);
           };
-      try (Sql reader = SqlDatabase.sqlite().connect(file)) {
+      try (Sql reader = SqlDatabase.sqlite().dialect.connect(file)) {
         assertThat(reader.strings("SELECT id FROM t")).isEmpty();
         for (int id = 0; id < 41; id++) {
           sql.update(WRITE, id, id, "a");
@@ -240,12 +244,12 @@ class SqliteCheckpointerTest {
   void theWalRestartsSoonAfterAReaderAlthoughEachRoundIsSlow(
       int bytesPerCommit, boolean isOvertaken) throws Exception {
     Path file = directory.resolve("state.sqlite");
-    try (Sql sql = SqlDatabase.sqlite().connect(file);
+    try (Sql sql = SqlDatabase.sqlite().dialect.connect(file);
         var checkpointer =
             new SqliteCheckpointer(sql, file, failure -> {}, () -> true, new DatabaseNotes())) {
       sql.execute(TABLE);
       sql.commit();
-      try (Sql reader = SqlDatabase.sqlite().connect(file)) {
+      try (Sql reader = SqlDatabase.sqlite().dialect.connect(file)) {
         assertThat(reader.strings("SELECT id FROM t")).isEmpty();
         sql.execute("INSERT INTO t VALUES (0, 0, zeroblob(60000000))");
         sql.commit();
@@ -276,12 +280,12 @@ class SqliteCheckpointerTest {
   void onlyAnotherProgramsReaderIsNotedAndOnlyWhileItLasts() throws Exception {
     Path file = directory.resolve("state.sqlite");
     DatabaseNotes notes = new DatabaseNotes();
-    try (Sql sql = SqlDatabase.sqlite().connect(file);
+    try (Sql sql = SqlDatabase.sqlite().dialect.connect(file);
         var checkpointer = new SqliteCheckpointer(sql, file, failure -> {}, () -> false, notes)) {
       sql.execute(TABLE);
       sql.commit();
-      var backup = SqlDatabase.sqlite().checkpoint(sql, file, directory.resolve("copy"));
-      try (Sql reader = SqlDatabase.sqlite().connect(file)) {
+      var backup = SqlDatabase.sqlite().dialect.checkpoint(sql, file, directory.resolve("copy"));
+      try (Sql reader = SqlDatabase.sqlite().dialect.connect(file)) {
         assertThat(reader.strings("SELECT id FROM t")).isEmpty();
         sql.execute("INSERT INTO t VALUES (1, 1, zeroblob(34000000))");
         sql.commit();

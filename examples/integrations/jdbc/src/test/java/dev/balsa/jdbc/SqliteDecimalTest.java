@@ -4,6 +4,8 @@ package dev.balsa.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.jdbc.dialect.Sql;
+import dev.balsa.jdbc.sqlite.SqliteDecimalCheck;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.simulator.kit.TestMachine;
 import java.io.IOException;

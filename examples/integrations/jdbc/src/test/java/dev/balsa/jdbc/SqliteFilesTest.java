@@ -7,6 +7,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.balsa.jdbc.dialect.Sql;
+import dev.balsa.jdbc.dialect.TableHashes;
+import dev.balsa.jdbc.sqlite.SqliteSpace;
+import dev.balsa.jdbc.sqlite.SqliteState;
 import dev.balsa.raft.spi.CorruptDataException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -111,7 +115,7 @@ class SqliteFilesTest {
     SqliteSpace.scrub(file);
 
     SqlDatabase sqlite = SqlDatabase.sqlite();
-    assertThat(sqlite.faultIn(catchThrowable(() -> sqlite.verify(file))))
+    assertThat(sqlite.dialect.faultIn(catchThrowable(() -> sqlite.dialect.verify(file))))
         .isInstanceOf(CorruptDataException.class);
   }
 
@@ -132,7 +136,7 @@ class SqliteFilesTest {
     assertThat(vacuumMode(fileOf(name))).isZero();
     SqlDatabase sqlite = SqlDatabase.sqlite();
     return Replica.hash(
-        new SqliteState(sqlite, sqlite.connect(fileOf(name)), false, TableHashes.OFF));
+        new SqliteState(sqlite, sqlite.dialect.connect(fileOf(name)), false, TableHashes.OFF));
   }
 
   @Test

@@ -341,7 +341,7 @@ class SqliteStrictTest extends StrictContract {
         };
     assertThatThrownBy(() -> replica.run(catching))
         .hasMessageContaining("missing row")
-        .satisfies(halt -> assertThat(database.faultIn(halt)).isNull());
+        .satisfies(halt -> assertThat(database.dialect.faultIn(halt)).isNull());
   }
 
   @Test
@@ -362,7 +362,7 @@ class SqliteStrictTest extends StrictContract {
 
     Path directory = replica.checkpointTo(root.resolve("checkpoint"));
     replica.verifyCheckpoint(directory);
-    Path file = directory.resolve(database.fileName);
+    Path file = directory.resolve(database.dialect.fileName);
     byte[] bytes = Files.readAllBytes(file);
     byte[] wrongKey = bytes.clone();
     wrongKey[new String(bytes, StandardCharsets.ISO_8859_1).lastIndexOf("findable")]++;

@@ -3,6 +3,9 @@ package dev.balsa.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.jdbc.dialect.Sql;
+import dev.balsa.jdbc.sqlite.SqliteSpace;
+import dev.balsa.jdbc.sqlite.SqliteWriteBuffer;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -13,7 +16,7 @@ class SqliteWriteBufferTest {
   @Test
   void changedPagesAndTwoSortsFitIntoTheShareAndAreNotWrittenBeforeTheCommit() throws Exception {
     Path file = directory.resolve("state.sqlite");
-    try (Sql sql = SqlDatabase.sqlite().connect(file)) {
+    try (Sql sql = SqlDatabase.sqlite().dialect.connect(file)) {
       SqliteWriteBuffer buffer = new SqliteWriteBuffer(sql);
       try {
         long changedBytes = buffer.resize(8 << 20);

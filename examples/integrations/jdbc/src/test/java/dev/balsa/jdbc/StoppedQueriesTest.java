@@ -4,6 +4,8 @@ package dev.balsa.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.jdbc.dialect.Sql;
+import dev.balsa.jdbc.sqlite.SqliteSchemaCopy;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.query.QueryGuard;
 import dev.balsa.raft.query.QueryStoppedException;
@@ -232,7 +234,7 @@ class StoppedQueriesTest {
           }
         };
     try (Sql sql = SqliteSchemaCopy.newDatabase()) {
-      var statements = new GuardedStatements(SqlDatabase.sqlite(), sql, disk);
+      var statements = new GuardedStatements(SqlDatabase.sqlite().dialect, sql, disk);
       var limits =
           new QueryGuard.Limits(
               System::nanoTime, "limit", Duration.ofMillis(isStopped ? 0 : 200), 0);
@@ -274,7 +276,7 @@ class StoppedQueriesTest {
   @Test
   void aTransactionThatAStopHasEndedBeginsAgain() throws SQLException {
     try (Sql sql = SqliteSchemaCopy.newDatabase()) {
-      var statements = new GuardedStatements(SqlDatabase.sqlite(), sql, null);
+      var statements = new GuardedStatements(SqlDatabase.sqlite().dialect, sql, null);
       GuardedStatements.Work<?> ending =
           () -> {
             sql.execute("ROLLBACK"); // as SQLite may on a full disk

@@ -4,6 +4,8 @@ package dev.balsa.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.jdbc.dialect.Schema;
+import dev.balsa.jdbc.dialect.StepRules;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.spi.CorruptDataException;
@@ -112,7 +114,7 @@ abstract class StrictContract {
         Map.of(
             "INSERT INTO c (a, b) VALUES (1, 1)", "one_a: duplicate key in c.a",
             "INSERT INTO c (f, b) VALUES (1, 1)", "one_f: duplicate key in c.f",
-            "INSERT INTO c (a) VALUES (2)", database.isH2() ? "b: NULL in b" : "c.b: NULL in c.b",
+            "INSERT INTO c (a) VALUES (2)", database.dialect.isH2() ? "b: NULL in b" : "c.b: NULL in c.b",
             "UPDATE c SET d = 0", "d > 0: a CHECK constraint is false",
             "UPDATE c SET e = 5", "small_e: a CHECK constraint is false",
             "UPDATE c SET p = 2", "to_p: foreign key c.p to p",
@@ -234,7 +236,7 @@ abstract class StrictContract {
   @Test
   void thePresetRefusesTheClockInTheSchemaOfAMachineWithoutTime() {
     Schema schema =
-        new Schema(database, List.of("CREATE TABLE c (made TIMESTAMP DEFAULT CURRENT_TIMESTAMP)"));
+        new Schema(database.dialect, List.of("CREATE TABLE c (made TIMESTAMP DEFAULT CURRENT_TIMESTAMP)"));
     assertThatThrownBy(() -> new StepRules(schema, false).check(0, true))
         .hasMessageContaining("implement Timed");
   }
@@ -340,7 +342,7 @@ abstract class StrictContract {
   @Test
   void anInvalidValueHaltsBelowLevelFourAndThenRejectsWithOrWithoutStrictMode() throws Exception {
     List<String> invalid =
-        database.isH2()
+        database.dialect.isH2()
             ? List.of(
                 "SELECT (SELECT x FROM SYSTEM_RANGE(1, 2))",
                 "SELECT REGEXP_REPLACE('a', 'a', '$9')",
@@ -397,7 +399,7 @@ abstract class StrictContract {
       assertThatThrownBy(() -> replica.update(INSERT, 1, "a"))
           .hasMessageContaining("outside apply");
       String returning =
-          database.isH2()
+          database.dialect.isH2()
               ? "SELECT id FROM FINAL TABLE (INSERT INTO t (id) VALUES (1))"
               : "WITH x AS (SELECT 1) INSERT INTO t (id) VALUES (1) RETURNING id";
       assertThatThrownBy(() -> replica.rows(returning)).hasMessageContaining("outside apply");
@@ -414,7 +416,7 @@ abstract class StrictContract {
     String clock = "CREATE TABLE c (id INT, made TIMESTAMP DEFAULT CURRENT_TIMESTAMP)";
     for (String step :
         List.of(
-            database.isH2() ? "SET MODE MySQL" : "PRAGMA recursive_triggers = ON",
+            database.dialect.isH2() ? "SET MODE MySQL" : "PRAGMA recursive_triggers = ON",
             "CREATE TABLE a (id INT); ANALYZE",
             "CREATE TEMPORARY TABLE a (id INT)",
             "CREATE TABLE a (n DOUBLE DEFAULT (RANDOM()))",
@@ -446,7 +448,7 @@ abstract class StrictContract {
             "DROP INDEX one",
             "UPDATE t SET name = 'x'",
             "CREATE TRIGGER audit AFTER INSERT ON t "
-                + (database.isH2() ? "CALL 'Audit'" : "BEGIN DELETE FROM t; END"),
+                + (database.dialect.isH2() ? "CALL 'Audit'" : "BEGIN DELETE FROM t; END"),
             "DROP TABLE t; CREATE TABLE t (id INT)",
             "CREATE TABLE u AS SELECT * FROM t")) {
       Replica replica = open(true, TABLE, "CREATE UNIQUE INDEX one ON t (id, name)");
@@ -583,10 +585,10 @@ abstract class StrictContract {
             .mapToObj(i -> log.write(INSERT, i, "n" + i))
             .toArray(byte[][]::new));
     Path directory = replica.checkpointTo(root.resolve("checkpoint"));
-    Path file = directory.resolve(database.fileName);
+    Path file = directory.resolve(database.dialect.fileName);
     byte[] bytes = Files.readAllBytes(file);
     replica.verifyCheckpoint(directory);
-    assertThat(directory.toFile().list()).containsExactly(database.fileName);
+    assertThat(directory.toFile().list()).containsExactly(database.dialect.fileName);
     assertThat(file).hasBinaryContent(bytes);
     byte[] zeroed = bytes.clone();
     Arrays.fill(zeroed, bytes.length - 2000, bytes.length - 100, (byte) 0);
@@ -603,7 +605,7 @@ abstract class StrictContract {
     source.write(INSERT, 1, "a");
     Replica target = keep(new Replica(database, log, root.resolve("target"), false, TABLE));
     Files.writeString(
-        root.resolve("target").resolve(database.fileName), "no database".repeat(1000));
+        root.resolve("target").resolve(database.dialect.fileName), "no database".repeat(1000));
     assertThatThrownBy(() -> target.open(target.context)).isInstanceOf(CorruptDataException.class);
     target.install(source.checkpointTo(root.resolve("checkpoint")), source.index);
     assertThat(target.hash()).isEqualTo(source.hash());

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.compatibility.consumer;
 
-import dev.balsa.compatibility.programs.Unexported;
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupInfo;
 import dev.balsa.raft.backup.BackupPart;

@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Internal: resolves host names to their current addresses.
+ * Resolves host names to their current addresses.
  *
  * <p>{@link InetAddress} caches an address for 30 s and a failure for 10 s. The settings for that
  * are JVM-wide and read only once, so a library can neither rely on them nor change them. This
@@ -36,11 +36,8 @@ import org.jspecify.annotations.NullMarked;
  * </ol>
  *
  * <p><b>Threads.</b> Any. Resolving a name blocks.
- *
- * @hidden
  */
 @NullMarked
-@SuppressWarnings("InvalidBlockTag") // javadoc knows @hidden
 public final class HostNames {
   /** The JVM's default time to cache an address, and a second. */
   private static final long CACHE_NANOS = TimeUnit.SECONDS.toNanos(31);

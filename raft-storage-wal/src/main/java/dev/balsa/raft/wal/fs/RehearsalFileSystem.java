@@ -13,15 +13,12 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Internal: another file system as if it could be written: everything is read from there, and every
+ * Another file system as if it could be written: everything is read from there, and every
  * change stays in memory and is forgotten with this object. What a program would do to its files
  * can so be tried without touching them.
  *
  * <p>Of a file that is written to, what was written is held in memory. For one thread.
- *
- * @hidden
  */
-@SuppressWarnings("InvalidBlockTag") // javadoc knows @hidden
 public final class RehearsalFileSystem implements FileSystem {
   private final FileSystem original;
 

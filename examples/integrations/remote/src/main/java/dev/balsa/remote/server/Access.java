@@ -9,7 +9,6 @@ import dev.balsa.raft.tls.pem.Subjects;
 import dev.balsa.remote.Authorizer;
 import dev.balsa.remote.Authorizer.Action;
 import dev.balsa.remote.Caller;
-import dev.balsa.remote.RemoteServer;
 import dev.balsa.remote.common.Failures;
 import dev.balsa.remote.proto.Request;
 import dev.balsa.remote.server.ServerOptions.SessionBinding;
@@ -40,7 +39,7 @@ import org.slf4j.LoggerFactory;
 /** Identifies callers and asks the authorizer. Safe for any thread. */
 @NullMarked
 final class Access implements ServerInterceptor {
-  private static final Logger LOG = LoggerFactory.getLogger(RemoteServer.class);
+  private static final Logger LOG = LoggerFactory.getLogger(PortLogger.NAME);
   private static final int MAX_NAME_CHARS = 200;
   private static final int DEFAULT_SHARE_PERCENT = 50;
   private static final Context.Key<CallerIdentity> CALLER = Context.key("caller");

@@ -10,7 +10,6 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.remote.Authorizer.Action;
-import dev.balsa.remote.RemoteServer;
 import dev.balsa.remote.common.Failures;
 import dev.balsa.remote.proto.AddRequest;
 import dev.balsa.remote.proto.AdminGrpc;
@@ -49,7 +48,7 @@ import org.slf4j.LoggerFactory;
 /** Authorizes, logs and runs administrative calls. Safe for any thread. */
 @NullMarked
 final class AdminService extends AdminGrpc.AdminImplBase {
-  private static final Logger LOG = LoggerFactory.getLogger(RemoteServer.class);
+  private static final Logger LOG = LoggerFactory.getLogger(PortLogger.NAME);
 
   /** Separate from maxRequests, so that an overloaded service can be administered. */
   private static final int MAX_CALLS = 64;

@@ -12,7 +12,6 @@ import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.TemporaryDirectory;
 import dev.balsa.remote.Authorizer.Action;
-import dev.balsa.remote.RemoteServer;
 import dev.balsa.remote.common.Failures;
 import dev.balsa.remote.proto.BackupChunk;
 import dev.balsa.remote.proto.BackupsGrpc;
@@ -43,7 +42,7 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 final class BackupService extends BackupsGrpc.BackupsImplBase {
-  private static final Logger LOG = LoggerFactory.getLogger(RemoteServer.class);
+  private static final Logger LOG = LoggerFactory.getLogger(PortLogger.NAME);
   private static final int MAX_TRANSFERS = 4;
 
   /** Covers a transfer's copy buffers, or the chunks that wait to be stored. */

@@ -3,7 +3,6 @@ package dev.balsa.remote.server;
 
 import dev.balsa.raft.health.Streak;
 import dev.balsa.raft.tls.pem.Subjects;
-import dev.balsa.remote.RemoteServer;
 import dev.balsa.remote.common.Failures;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertPath;
@@ -42,7 +41,7 @@ import org.slf4j.LoggerFactory;
 final class ClientCertificates {
   static final int MAX_SUBJECTS = 1024;
 
-  private static final Logger LOG = LoggerFactory.getLogger(RemoteServer.class);
+  private static final Logger LOG = LoggerFactory.getLogger(PortLogger.NAME);
   private static final int MAX_NOTICES = 3;
 
   /** How long a subject without a connection is remembered. Its client may be gone for good. */

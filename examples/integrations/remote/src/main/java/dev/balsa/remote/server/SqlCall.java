@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote.server;
 
+import java.util.Optional;
 import dev.balsa.raft.health.Calls;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
@@ -32,7 +33,7 @@ final class SqlCall implements Calls.ForOperator<Report<AdminSql.Answer>>, Calls
     this.request = request;
     this.maxBytes = maxBytes;
     this.source =
-        AdminSql.sourceOf(RunningNode.of(node).machine().stateMachine())
+        Optional.ofNullable(this.node.loop().health().databaseNotes().adminSql)
             .orElseThrow(
                 () ->
                     new IllegalArgumentException(

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.cluster;
 
-import dev.balsa.raft.load.Origin;
 import dev.balsa.raft.load.Source;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
@@ -9,6 +8,7 @@ import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.service.port.PortAttempts;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.client.Operation;
 import dev.balsa.raft.simulator.client.Requests;
@@ -116,7 +116,7 @@ public final class Callers<R> {
 
   private <C> CompletableFuture<Applied<Long>> attempt(
       MemberRun<R> run, Connection from, Codec<C> codec, C command) {
-    return run.onRequest(Origin.attemptsOf(client(codec, run), from).propose(command));
+    return run.onRequest(PortAttempts.of(client(codec, run), from).propose(command));
   }
 
   @SuppressWarnings("unchecked") // the machine is typed
