@@ -118,7 +118,7 @@ public final class Backup implements AutoCloseable {
   public static Backup open(
       InputStream in, @Nullable Path dataDirectory, Consumer<BackupProgress> listener)
       throws IOException {
-    TemporaryDirectory copy = TemporaryDirectory.create(dataDirectory, /* isForCode= */ false);
+    TemporaryDirectory copy = TemporaryDirectory.create(dataDirectory);
     Path file = copy.path().resolve("input.tar");
     try (Spool spool = new Spool(in, file, Files.getFileStore(copy.path())::getUsableSpace)) {
       return new Backup(spool, file, copy, listener);

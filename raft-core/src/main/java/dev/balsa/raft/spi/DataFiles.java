@@ -32,18 +32,7 @@ import org.jspecify.annotations.NullMarked;
 public final class DataFiles {
   private static final boolean IS_WINDOWS = System.getProperty("os.name", "").startsWith("Windows");
 
-  /** Read early, because that is impossible once the process has run out of file descriptors. */
-  private static final SystemMessages MESSAGES = SystemMessages.ofThisProcess();
-
   private DataFiles() {}
-
-  /**
-   * An error's text with glibc's messages in English, whatever the process's locale is. Whatever
-   * decides by such a text must call this first. Other systems' messages stay as they are.
-   */
-  public static String inEnglish(String text) {
-    return MESSAGES.inEnglish(text);
-  }
 
   /** Whether this JVM runs on Windows. */
   public static boolean isWindows() {

@@ -11,8 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.LinkedHashSet;
-import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -48,52 +46,28 @@ public final class TemporaryDirectory implements AutoCloseable {
       delete(path);
       throw e;
     }
-  }
-
-  /**
-   * Creates one.
-   *
-   * @param dataDirectory an existing directory of this process; null if it has none
-   * @param isForCode whether a native library must be able to load from it
-   * @throws IOException naming each place that was tried
-   */
-  public static TemporaryDirectory create(@Nullable Path dataDirectory, boolean isForCode)
-      throws IOException {
-    Path system = Path.of(System.getProperty("java.io.tmpdir"));
-    Set<Path> parents = new LinkedHashSet<>();
-    parents.add(dataDirectory != null && system.equals(Path.of("/tmp")) ? dataDirectory : system);
-    parents.add(dataDirectory == null ? system : dataDirectory);
-    parents.add(system);
-    parents.add(Path.of("").toAbsolutePath());
-    parents.add(Path.of(System.getProperty("user.home")));
-    IOException failure =
-        new IOException(
-            "none of %s is writable%s; set java.io.tmpdir to a directory that is"
-                .formatted(parents, isForCode ? " and mounted without noexec" : ""));
-    for (Path parent : parents) {
-      try {
-        deleteAbandoned(parent);
-        TemporaryDirectory created = new TemporaryDirectory(parent);
-        created.claim(isForCode);
-        return created;
-      } catch (IOException e) {
-        failure.addSuppressed(e);
-      }
-    }
-    throw failure;
-  }
-
-  private void claim(boolean isForCode) throws IOException {
     try {
       var _ = lock.lock();
       lock.write(ByteBuffer.allocate(1)); // an empty file is one that is about to be locked
-      Path probe = path.resolve(LOCK);
-      if (isForCode && !(probe.toFile().setExecutable(true) && Files.isExecutable(probe))) {
-        throw new IOException("cannot execute files in " + path);
-      }
     } catch (IOException e) {
       close();
       throw e;
+    }
+  }
+
+  /**
+   * Creates one in the data directory. If there is none, or the user has changed {@code
+   * java.io.tmpdir}, it creates one there.
+   */
+  public static TemporaryDirectory create(@Nullable Path dataDirectory) throws IOException {
+    Path system = Path.of(System.getProperty("java.io.tmpdir"));
+    Path parent = dataDirectory != null && system.equals(Path.of("/tmp")) ? dataDirectory : system;
+    try {
+      deleteAbandoned(Files.createDirectories(parent));
+      return new TemporaryDirectory(parent);
+    } catch (IOException e) {
+      throw new IOException(
+          "cannot create a temporary directory in %s (%s); set java.io.tmpdir to a writable directory".formatted(parent, e), e);
     }
   }
 

@@ -2,6 +2,7 @@
 package dev.balsa.raft.spi;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -27,16 +28,15 @@ class TemporaryDirectoryTest {
 
   private Path parentWith(Object systemDirectory) throws IOException {
     System.setProperty(PROPERTY, systemDirectory.toString());
-    try (TemporaryDirectory created = TemporaryDirectory.create(data, false)) {
+    try (TemporaryDirectory created = TemporaryDirectory.create(data)) {
       Files.writeString(created.path().resolve("file"), "text");
       return created.path().getParent();
     }
   }
 
   @Test
-  void theDataDirectoryIsUsedUnlessTheUserHasChosenAUsableOne() throws IOException {
+  void theDataDirectoryIsUsedUnlessTheUserHasChosenAnother() throws IOException {
     assertThat(parentWith("/tmp")).isEqualTo(data);
-    assertThat(parentWith(data.resolve("missing"))).isEqualTo(data);
     assertThat(data).isEmptyDirectory();
     Path chosen = Files.createDirectory(data.resolve("chosen"));
     assertThat(parentWith(chosen)).isEqualTo(chosen).isEmptyDirectory();
@@ -58,5 +58,14 @@ class TemporaryDirectoryTest {
     assertThat(abandoned.getParent()).doesNotExist();
     assertThat(used).exists();
     assertThat(foreign).exists();
+  }
+
+  @Test
+  void anUnusableDirectoryIsNamedWithTheRemedy() throws IOException {
+    Path file = Files.createFile(data.resolve("file"));
+
+    assertThatThrownBy(() -> parentWith(file))
+        .isInstanceOf(IOException.class)
+        .hasMessageContainingAll(file.toString(), "set java.io.tmpdir");
   }
 }

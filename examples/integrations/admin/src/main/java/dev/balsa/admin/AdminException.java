@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.admin;
 
-import dev.balsa.raft.spi.DataFiles;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.netty.handler.ssl.NotSslRecordException;
@@ -87,7 +86,7 @@ final class AdminException extends RuntimeException {
 
   /** A full port closes a connection before the TLS handshake, so it cannot say why. */
   private static boolean isHangUp(Status status) {
-    String text = DataFiles.inEnglish(status.getDescription() + " " + status.getCause());
+    String text = status.getDescription() + " " + status.getCause();
     return status.getCode() == Status.Code.UNAVAILABLE && HANG_UP.matcher(text).find();
   }
 

@@ -2,7 +2,6 @@
 package dev.balsa.rocksdb;
 
 import dev.balsa.raft.spi.CorruptDataException;
-import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.TransientStorageException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,7 +27,7 @@ final class RocksFailures {
 
   /** A {@link CorruptDataException}, a {@link TransientStorageException}, or neither. */
   static IOException classify(Path directory, RocksDBException e) {
-    String text = DataFiles.inEnglish(String.valueOf(e.getMessage()));
+    String text = String.valueOf(e.getMessage());
     String message = "RocksDB in " + directory + ": " + e.getMessage();
     Status status = e.getStatus();
     return switch (status == null ? Status.Code.Undefined : status.getCode()) {

@@ -62,7 +62,7 @@ final class SystemdNotifier {
   private static synchronized void loadJna(Path dataDirectory) throws IOException {
     if (System.getProperty(JNA_DIRECTORY) == null) {
       try (TemporaryDirectory unpacked =
-          TemporaryDirectory.create(dataDirectory, /* isForCode= */ true)) {
+          TemporaryDirectory.create(dataDirectory)) {
         System.setProperty(JNA_DIRECTORY, unpacked.path().toString());
         var _ = NativeLibrary.getProcess();
       } finally {

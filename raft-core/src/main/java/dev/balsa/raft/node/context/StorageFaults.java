@@ -2,7 +2,6 @@
 package dev.balsa.raft.node.context;
 
 import dev.balsa.raft.health.StorageFault;
-import dev.balsa.raft.spi.DataFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.EnumMap;
@@ -49,7 +48,7 @@ public final class StorageFaults {
     return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
         .limit(MAX_DEPTH)
         .filter(IOException.class::isInstance)
-        .map(cause -> DataFiles.inEnglish(String.valueOf(cause.getMessage())));
+        .map(cause -> String.valueOf(cause.getMessage()));
   }
 
   public synchronized void set(StorageFault.Step step, boolean isDiskFull, String detail) {

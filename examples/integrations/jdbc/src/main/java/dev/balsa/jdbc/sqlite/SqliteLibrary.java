@@ -45,7 +45,7 @@ final class SqliteLibrary {
   /** By itself the driver unpacks the library to /tmp, and leaves it there after a kill. */
   private static void load(Path temporary) throws IOException {
     try (TemporaryDirectory unpacked =
-        TemporaryDirectory.create(temporary, /* isForCode= */ true)) {
+        TemporaryDirectory.create(temporary)) {
       System.setProperty(UNPACK_DIRECTORY, unpacked.path().toString());
       SQLiteJDBCLoader.initialize();
     } catch (Exception e) {

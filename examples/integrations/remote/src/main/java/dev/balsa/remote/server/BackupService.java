@@ -209,7 +209,7 @@ final class BackupService extends BackupsGrpc.BackupsImplBase {
       DataFiles.createPrivateDirectories(data);
       DataFiles.syncDirectory(Objects.requireNonNull(data.toAbsolutePath().getParent()));
     }
-    return TemporaryDirectory.create(data, /* isForCode= */ false);
+    return TemporaryDirectory.create(data);
   }
 
   private static void store(Transfer transfer, Path file, long limit, String ifLonger)

@@ -368,7 +368,7 @@ public final class CallScan {
         throw new IOException("its class loader has no class file");
       }
       return Optional.of(new ClassFile(in.readAllBytes()));
-    } catch (IOException e) {
+    } catch (IOException | IllegalArgumentException e) {
       onUnreadable(type, e);
       return Optional.empty();
     }

@@ -3,7 +3,10 @@ package dev.balsa.raft.simulator.lint;
 
 import dev.balsa.raft.simulator.lint.ClassFile.Call;
 import dev.balsa.raft.simulator.lint.ClassFile.Target;
-import java.nio.ByteBuffer;
+import java.lang.classfile.Opcode;
+import java.lang.classfile.instruction.IncrementInstruction;
+import java.lang.classfile.instruction.LoadInstruction;
+import java.lang.classfile.instruction.StoreInstruction;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -42,7 +45,7 @@ final class Statements {
 
   /** The last three are -1 unless it loads a variable, stores one or jumps. */
   private record Instruction(
-      int offset, int opcode, List<Call> calls, int load, int store, int jump) {}
+      int offset, Opcode opcode, List<Call> calls, int load, int store, int jump) {}
 
   private static final class Statement {
     final List<Call> calls;
@@ -59,9 +62,9 @@ final class Statements {
       last = code.get(code.size() - 1);
       boolean appends = endsWith(call -> call.owner().equals("java.lang.StringBuilder"));
       store =
-          appends && last.opcode == Bytecode.POP && loads.get(0) > 0 ? loads.get(0) : last.store;
-      int next = last.opcode == Bytecode.RETURN ? END : last.offset + 1;
-      if (code.get(0).opcode == Bytecode.GOTO) {
+          appends && last.opcode == Opcode.POP && loads.get(0) > 0 ? loads.get(0) : last.store;
+      int next = last.opcode == Opcode.RETURN ? END : last.offset + 1;
+      if (code.get(0).opcode == Opcode.GOTO) {
         exits = List.of(code.get(0).jump);
       } else {
         exits = jumps() ? List.of(next, last.jump) : List.of(next);
@@ -101,25 +104,39 @@ final class Statements {
   /** Objects whose constructor is still to be called. Any other such call is super() or this(). */
   private int newObjects;
 
-  /** Adds the next instruction. */
-  void add(ByteBuffer code, int at, List<Call> calls) {
-    int opcode = Bytecode.unsignedByte(code, at);
-    int load = Bytecode.variable(code, at, Bytecode.ILOAD);
-    int store = Bytecode.variable(code, at, Bytecode.ISTORE);
-    open.add(
-        new Instruction(
-            at, opcode, List.copyOf(calls), load, store, Bytecode.jumpTarget(code, at)));
-    Target callee =
-        calls.isEmpty() || opcode == Bytecode.INVOKEDYNAMIC ? null : calls.get(0).target();
-    if (opcode == Bytecode.NEW) {
+  /**
+   * Adds the next instruction.
+   *
+   * @param at its offset in the method's code
+   * @param jump the offset that it may jump to; -1 if it does not
+   */
+  void add(java.lang.classfile.Instruction next, int at, int jump, List<Call> calls) {
+    Opcode opcode = next.opcode();
+    int incremented = next instanceof IncrementInstruction increment ? increment.slot() : -1;
+    int load = next instanceof LoadInstruction read ? read.slot() : incremented;
+    int store = next instanceof StoreInstruction write ? write.slot() : incremented;
+    open.add(new Instruction(at, opcode, List.copyOf(calls), load, store, jump));
+
+    Target callee = calls.isEmpty() || opcode == Opcode.INVOKEDYNAMIC ? null : calls.get(0).target();
+    if (opcode == Opcode.NEW) {
       newObjects++;
     } else if (callee != null && callee.name().equals("<init>") && newObjects > 0) {
       newObjects--;
-    } else if (Bytecode.endsStatement(opcode)
-        || (opcode == Bytecode.GOTO && Bytecode.jumpTarget(code, at) < at)
+    } else if (endsStatement(opcode)
+        || (opcode == Opcode.GOTO && jump < at)
         || (callee != null && callee.descriptor().endsWith(")V"))) {
       close(at);
     }
+  }
+
+  private static boolean endsStatement(Opcode opcode) {
+    return switch (opcode.kind()) {
+      case STORE, INCREMENT, TABLE_SWITCH, LOOKUP_SWITCH, RETURN, THROW_EXCEPTION -> true;
+      case ARRAY_STORE -> opcode != Opcode.AASTORE; // that one also fills the array of varargs
+      case STACK -> opcode == Opcode.POP || opcode == Opcode.POP2;
+      case FIELD_ACCESS -> opcode == Opcode.PUTSTATIC || opcode == Opcode.PUTFIELD;
+      default -> false;
+    };
   }
 
   /** A jump out of the open instructions ends a condition. Any other is part of an expression. */
@@ -128,7 +145,7 @@ final class Statements {
     for (int i = 0; i < open.size(); i++) {
       Instruction each = open.get(i);
       boolean leaves = each.jump > end || (each.jump >= 0 && each.jump <= each.offset);
-      if (leaves || each.offset == end || (i == first && each.opcode == Bytecode.GOTO)) {
+      if (leaves || each.offset == end || (i == first && each.opcode == Opcode.GOTO)) {
         statements.put(each.offset, new Statement(open.subList(first, i + 1)));
         first = i + 1;
       }
@@ -160,7 +177,7 @@ final class Statements {
   }
 
   private boolean onlyLogs(Statement statement, Set<Statement> logging) {
-    if (statement.opensLogFile() || statement.last.opcode == Bytecode.RETURN) {
+    if (statement.opensLogFile() || statement.last.opcode == Opcode.RETURN) {
       return true;
     }
     if (statement.jumps()) {
@@ -175,7 +192,7 @@ final class Statements {
     if (statement.store < 0) {
       return statement.logs();
     }
-    boolean isRead = statement.last.opcode == Bytecode.IINC;
+    boolean isRead = statement.last.opcode == Opcode.IINC;
     for (Statement next : statements.tailMap(statement.last.offset, false).values()) {
       boolean reads = next.loads.contains(statement.store);
       if (reads && !logging.contains(next)) {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -42,9 +41,8 @@ class ClassFileTest {
   }
 
   @Test
-  void findsExactlyTheCallsInAFileOfAnyVersion() throws IOException {
+  void findsExactlyTheCallsOfAMethod() throws IOException {
     byte[] bytes = bytesOf(ClassFileTest.class);
-    ByteBuffer.wrap(bytes).putShort(6, (short) 99);
 
     assertThat(new ClassFile(bytes).methods().get("afterInstructionsOfVaryingLength(I)J").calls())
         .extracting(call -> call.target().owner() + "." + call.target().signature())
