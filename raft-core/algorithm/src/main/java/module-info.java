@@ -13,7 +13,4 @@ module dev.balsa.raft.algorithm {
       dev.balsa.raft;
   exports dev.balsa.raft.quorum to
       dev.balsa.raft;
-  exports dev.balsa.raft.state to
-      dev.balsa.raft,
-      dev.balsa.raft.simulator;
 }

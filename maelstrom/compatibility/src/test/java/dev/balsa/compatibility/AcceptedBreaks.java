@@ -18,15 +18,19 @@ final class AcceptedBreaks {
   private static final String STEP = "CHANGELOG.md#";
   private static final String UNDOCUMENTED = "undocumented";
 
+  /** The change of a package that a module has stopped exporting. */
+  static final String NOT_EXPORTED = "NOT_EXPORTED";
+
   /**
    * The packages and types that a machine, a codec or a query handler can call. A kept jar is
-   * stored data: it is linked against each later Balsa, and its team cannot edit it. Only the host
-   * calls {@code MachineControl}, {@code MigrationControl} and {@code Transport}.
+   * stored data: it is linked against each later Balsa, and its team cannot edit it. The exceptions
+   * in {@code spi} were marked as internal, or serve only the host, a log or a transport.
    */
   private static final Pattern CALLED_BY_KEPT_JARS =
       Pattern.compile(
           "dev\\.balsa\\.(jdbc|rocksdb|raft\\.service|raft\\.node\\.RaftException"
-              + "|raft\\.spi(?!\\.(MachineControl|MigrationControl|Transport)\\b)"
+              + "|raft\\.spi(?!\\.(\\w+Control|EntrySkipper|DataFiles|ExponentialBackoff|Quantities|TemporaryDirectory"
+              + "|dns|SnapshotDigest|UnsupportedVersionException|Transport)\\b)"
               + "|raft\\.model\\.MemberId|remote\\.(Protocol|QueryHandler))\\b.*");
 
   /** From each change, as the gate prints it, to its upgrade step. */
@@ -43,6 +47,10 @@ final class AcceptedBreaks {
 
   static AcceptedBreaks read() throws IOException {
     return new AcceptedBreaks(Files.readAllLines(Build.ownFile("accepted-breaks.txt")));
+  }
+
+  Set<String> all() {
+    return steps.keySet();
   }
 
   /** The accepted changes of the types in these packages. */

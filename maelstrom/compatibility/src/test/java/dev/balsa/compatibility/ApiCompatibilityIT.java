@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -58,10 +59,19 @@ class ApiCompatibilityIT {
   @MethodSource("artifacts")
   void exportedPackagesAreCompatible(Build release, String artifact) throws IOException {
     Path released = jar(release, artifact);
-    Path current = jar(Build.CURRENT, artifact);
+    // raft-core requires raft-algorithm transitively, so its users get the packages of both.
+    List<Path> current = new ArrayList<>(List.of(jar(Build.CURRENT, artifact)));
+    if (artifact.equals("raft-core")) {
+      current.add(jar(Build.CURRENT, "raft-algorithm"));
+    }
+    assertThat(module(current.getFirst()).name()).isEqualTo(module(released).name());
     Set<String> exported = exports(released);
-    assertThat(module(current).name()).isEqualTo(module(released).name());
-    assertThat(exports(current)).as("packages that %s exports", artifact).containsAll(exported);
+    Set<String> closed = new TreeSet<>(exported);
+    current.forEach(jar -> closed.removeAll(exports(jar)));
+    assertThat(closed.stream().map(name -> name + ": " + AcceptedBreaks.NOT_EXPORTED))
+        .as("packages that %s no longer exports", artifact)
+        .isSubsetOf(AcceptedBreaks.read().all());
+    exported.removeAll(closed);
 
     assertCompatible(
         compare(released, release.libraries(), current, Build.CURRENT.libraries(), exported),
@@ -118,7 +128,10 @@ class ApiCompatibilityIT {
     Set<String> api = Set.of(name);
     assertThat(module(current.get(0)).name()).isEqualTo(module(released.get(0)).name());
     assertCompatible(
-        compare(released.get(0), released, current.get(0), current, api), api, name, release);
+        compare(released.get(0), released, List.of(current.get(0)), current, api),
+        api,
+        name,
+        release);
   }
 
   @ParameterizedTest
@@ -197,7 +210,7 @@ class ApiCompatibilityIT {
   private static List<JApiClass> compare(
       Path released,
       List<Path> releasedPath,
-      Path current,
+      List<Path> current,
       List<Path> currentPath,
       Set<String> packages) {
     JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
@@ -210,8 +223,8 @@ class ApiCompatibilityIT {
         name -> options.getFilters().getIncludes().add(new JavadocLikePackageFilter(name, true)));
     return new JarArchiveComparator(options)
         .compare(
-            new JApiCmpArchive(released.toFile(), "released"),
-            new JApiCmpArchive(current.toFile(), "current"));
+            List.of(new JApiCmpArchive(released.toFile(), "released")),
+            current.stream().map(jar -> new JApiCmpArchive(jar.toFile(), "current")).toList());
   }
 
   /** One line for each change of this type that can break a program. */
@@ -219,6 +232,9 @@ class ApiCompatibilityIT {
     String name = type.getFullyQualifiedName();
     List<String> lines = new ArrayList<>();
     add(lines, name, type);
+    if (type.getChangeStatus() == JApiChangeStatus.REMOVED) {
+      return lines; // that stands for its members too
+    }
     add(lines, name + " superclass", type.getSuperclass());
     type.getInterfaces()
         .forEach(each -> add(lines, name + " implements " + each.getFullyQualifiedName(), each));

@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.shard.Shards;
-import dev.balsa.raft.wal.LogInspector;
 import dev.balsa.raft.wal.WalConfig;
+import dev.balsa.raft.wal.engine.LogInspector;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

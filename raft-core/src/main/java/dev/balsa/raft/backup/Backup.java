@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.backup;
 
-import dev.balsa.raft.spi.TemporaryDirectory;
+import dev.balsa.raft.util.TemporaryDirectory;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -109,9 +109,8 @@ public final class Backup implements AutoCloseable {
   }
 
   /**
-   * Verifies a stream, and copies it to a {@link TemporaryDirectory} until {@link #close}: a
-   * restore reads it again. Fails before that disk has less than 64 MiB free. Does not close {@code
-   * in}.
+   * Verifies a stream, and copies it to a temporary directory until {@link #close}: a restore reads
+   * it again. Fails before that disk has less than 64 MiB free. Does not close {@code in}.
    *
    * @param dataDirectory an existing directory that is preferred to {@code /tmp}; may be null
    */

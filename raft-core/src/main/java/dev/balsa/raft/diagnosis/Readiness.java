@@ -137,7 +137,8 @@ public final class Readiness {
         step.whenComplete(
             (done, failure) -> {
               if (!isCaughtUp) {
-                var unusedNext = RunningNode.of(main).afterInternal(INTERVAL).thenRun(this::catchUp);
+                var unusedNext =
+                    RunningNode.of(main).afterInternal(INTERVAL).thenRun(this::catchUp);
               }
             });
   }

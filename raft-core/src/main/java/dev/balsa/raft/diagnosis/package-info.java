@@ -1,3 +1,3 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds a service's problems in its hosts' reports, and names the next step for each. */
+/** Whether a member is ready to serve, for a probe. */
 package dev.balsa.raft.diagnosis;

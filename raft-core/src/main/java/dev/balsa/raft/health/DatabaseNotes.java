@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.health;
 
-import org.jspecify.annotations.Nullable;
 import dev.balsa.raft.query.AdminSql;
 import dev.balsa.raft.spi.MachineContext;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** What only a database knows of itself. Safe for any thread. */
 @NullMarked

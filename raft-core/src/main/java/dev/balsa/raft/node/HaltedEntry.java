@@ -21,7 +21,7 @@ public record HaltedEntry(
   /** The limit of each text, in characters. */
   public static final int MAX_TEXT_LENGTH = 1024;
 
-  /** How much of a group a halt concerns. See {@link RaftNode#haltScope}. */
+  /** How much of a group a halt concerns. */
   public enum Scope {
     /**
      * The peers are being asked, or the entry is being skipped. Lasts one to three election

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
-import dev.balsa.raft.node.impl.RunningHost;
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.RestoreOptions;
 import dev.balsa.raft.backup.RestoreResult;
@@ -9,13 +8,14 @@ import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.node.context.Addresses;
 import dev.balsa.raft.node.host.ClusterRestore;
 import dev.balsa.raft.node.host.GroupStart;
+import dev.balsa.raft.node.impl.RunningHost;
 import dev.balsa.raft.node.peers.Seeds;
 import dev.balsa.raft.node.threads.HostThreads;
-import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.spi.LogDirectory;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.Transport;
+import dev.balsa.raft.util.DataFiles;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;

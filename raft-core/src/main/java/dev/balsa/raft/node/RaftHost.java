@@ -26,9 +26,9 @@ import java.util.function.LongFunction;
  * Runs any number of Raft groups over one log engine and one transport.
  *
  * <p>It is made of {@linkplain #agents() agents} that somebody has to turn: threads of their own
- * ({@link #builder}), or a test or simulator by hand with a clock of
- * its own. It makes no thread, reads no clock but the one handed in, and draws nothing at random,
- * so that the same inputs in the same order have the same effects.
+ * ({@link #builder}), or a test or simulator by hand with a clock of its own. It makes no thread,
+ * reads no clock but the one handed in, and draws nothing at random, so that the same inputs in the
+ * same order have the same effects.
  *
  * <p>A failed write stops the whole host: from then on nothing is acknowledged, and {@link
  * #terminated} tells the cause. A state machine that throws, or a broken invariant, stops its group
@@ -46,7 +46,7 @@ import java.util.function.LongFunction;
  *
  * <p><b>Threads.</b> Safe for use by any thread; the agents' own rule is told at {@link Agent}.
  */
-public abstract class RaftHost implements AutoCloseable {
+public abstract sealed class RaftHost implements AutoCloseable permits RunningHost {
   /** Only Balsa implements this class. */
   protected RaftHost() {}
 
@@ -433,7 +433,8 @@ public abstract class RaftHost implements AutoCloseable {
       }
       requireCarried("maxCommandBytes", (long) options.maxCommandBytes() + Entry.OVERHEAD_BYTES);
       requireCarried("maxBytesPerAppend", options.maxBytesPerAppend());
-      HostContext context = new HostContext(
+      HostContext context =
+          new HostContext(
               clock,
               storage,
               transport,

@@ -5,12 +5,11 @@ import dev.balsa.raft.backup.BackupInfo;
 import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.model.EntryId;
-import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.Status;
-import dev.balsa.raft.node.ReplicaCondition.Use;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.spi.Report;
 import java.io.IOException;
 import java.time.Duration;
@@ -34,7 +33,7 @@ import java.util.function.Supplier;
  *
  * @param <R> what applying a command results in
  */
-public abstract class RaftNode<R> implements AutoCloseable {
+public abstract sealed class RaftNode<R> implements AutoCloseable permits RunningNode {
   /** Only Balsa implements this class. */
   protected RaftNode() {}
 

@@ -168,7 +168,8 @@ public final class RaftNodeBuilder<R> {
   public RestoreResult restore(Backup backup, RestoreOptions options) throws IOException {
     BackupPart part = backup.part(group);
     if (stateMachine != null) {
-      int supported = HostedMachine.find(stateMachine).map(HostedMachine::supportedVersion).orElse(1);
+      int supported =
+          HostedMachine.find(stateMachine).map(HostedMachine::supportedVersion).orElse(1);
       if (part.applicationVersion() > supported) {
         throw new BackupException(
             BackupException.Reason.TOO_NEW,
@@ -273,8 +274,11 @@ public final class RaftNodeBuilder<R> {
           GroupStart.Origin origin = launch.origin();
           launch.unadded = null;
           RaftNode<R> node =
-              RunningHost.of(host).add(
-                  group, stateMachine, hasState ? GroupStart.fromState(origin, source) : origin);
+              RunningHost.of(host)
+                  .add(
+                      group,
+                      stateMachine,
+                      hasState ? GroupStart.fromState(origin, source) : origin);
           return RunningNode.of(node).on(launch.run(host));
         });
   }

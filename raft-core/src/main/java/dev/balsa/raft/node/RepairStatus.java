@@ -75,9 +75,7 @@ public final class RepairStatus {
     return new RepairStatus(group, kind, phase, description, problem, missing, peersAsked);
   }
 
-  /**
-   * The same status, with a {@link #problem}.
-   */
+  /** The same status, with a {@link #problem}. */
   public RepairStatus withProblem(String problem) {
     return new RepairStatus(group, kind, phase, description, problem, missing, peersAsked);
   }

@@ -132,7 +132,10 @@ public final class ReplicaCondition {
    * log after that or after a skip.
    */
   public boolean isReopening() {
-    return has(Limit.REOPENING) && !has(Limit.DISCARDED) && !has(Limit.FAILED) && !has(Limit.STOPPED);
+    return has(Limit.REOPENING)
+        && !has(Limit.DISCARDED)
+        && !has(Limit.FAILED)
+        && !has(Limit.STOPPED);
   }
 
   /** Whether no limit refuses or delays this use. */

@@ -11,7 +11,7 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.raft.node.impl.RunningNode;
-import dev.balsa.raft.spi.ExponentialBackoff;
+import dev.balsa.raft.util.ExponentialBackoff;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -221,7 +221,10 @@ final class Call<R, T extends @Nullable Object> {
     // A stall sends only new calls away. An open one may have just waited for its end.
     boolean isOpen = wasAccepted || retries > 0;
     // The halt first: it may end between the two calls.
-    return RunningNode.of(node).haltScope().filter(scope -> scope != HaltedEntry.Scope.REPLICA).isPresent()
+    return RunningNode.of(node)
+            .haltScope()
+            .filter(scope -> scope != HaltedEntry.Scope.REPLICA)
+            .isPresent()
         || (isOpen ? node.state() == NodeState.RUNNING : takesCalls(node));
   }
 

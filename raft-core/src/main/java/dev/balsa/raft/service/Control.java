@@ -1,35 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import dev.balsa.raft.node.RaftNode;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
-import dev.balsa.raft.model.RecoveredLog;
-import dev.balsa.raft.model.Status;
-import dev.balsa.raft.node.machine.Findings;
-import dev.balsa.raft.node.context.HostContext;
-import dev.balsa.raft.service.check.CleanStopHash;
-import dev.balsa.raft.service.parts.StartChecks;
-import dev.balsa.raft.service.parts.TypedFeatures;
-import dev.balsa.raft.node.loop.TypedParts;
 import dev.balsa.raft.backup.replay.ReplaySupervisor;
 import dev.balsa.raft.model.GatedFeature;
+import dev.balsa.raft.model.RecoveredLog;
+import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.loop.TypedParts;
+import dev.balsa.raft.node.machine.Findings;
 import dev.balsa.raft.node.machine.Transactions;
+import dev.balsa.raft.node.machine.UnsupportedVersionException;
 import dev.balsa.raft.release.ReleaseId;
 import dev.balsa.raft.release.WrongBuildException;
+import dev.balsa.raft.service.check.CleanStopHash;
 import dev.balsa.raft.service.control.CheckControl;
 import dev.balsa.raft.service.control.MachineFacts;
 import dev.balsa.raft.service.control.MigrationControl;
 import dev.balsa.raft.service.control.SettingsControl;
 import dev.balsa.raft.service.control.SkipControl;
 import dev.balsa.raft.service.control.TypedControl;
+import dev.balsa.raft.service.parts.StartChecks;
+import dev.balsa.raft.service.parts.TypedFeatures;
 import dev.balsa.raft.service.release.BuildHash;
 import dev.balsa.raft.service.release.KeptRelease;
 import dev.balsa.raft.service.release.Release;
 import dev.balsa.raft.service.release.ReleaseTraits;
 import dev.balsa.raft.service.shape.Shapes;
 import dev.balsa.raft.spi.StateMachine;
-import dev.balsa.raft.spi.UnsupportedVersionException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -38,6 +36,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -51,7 +51,8 @@ import org.slf4j.LoggerFactory;
  * any.
  */
 @NullMarked
-final class Control implements TypedControl, TypedParts.Source, ReplaySupervisor.Subject, SessionLimits.Source {
+final class Control
+    implements TypedControl, TypedParts.Source, ReplaySupervisor.Subject, SessionLimits.Source {
   private static final Logger LOG = LoggerFactory.getLogger(TypedMachine.class);
 
   /** Below what the longest tick leaves of a table that has filled evenly: seven eighths. */
@@ -102,7 +103,6 @@ final class Control implements TypedControl, TypedParts.Source, ReplaySupervisor
   interface NodeSession {
     RaftNode<?> node();
   }
-
 
   /** Whether the deadline is checked before each command. The row then has one more byte. */
   private boolean isExact;
@@ -686,7 +686,8 @@ final class Control implements TypedControl, TypedParts.Source, ReplaySupervisor
   }
 
   @Override
-  public void checkStart(HostContext context, long group, long applied, RecoveredLog log) throws IOException {
+  public void checkStart(HostContext context, long group, long applied, RecoveredLog log)
+      throws IOException {
     StartChecks.requireFittingShapes(context, group, this, applied, log);
     StartChecks.requireWorkingMigrations(group, this, log);
   }
@@ -697,7 +698,8 @@ final class Control implements TypedControl, TypedParts.Source, ReplaySupervisor
   }
 
   @Override
-  public Consumer<Status> compareWithLastBuild(HostContext context, long group, long founding, long applied) {
+  public Consumer<Status> compareWithLastBuild(
+      HostContext context, long group, long founding, long applied) {
     long build = buildHash();
     return build == 0
         ? last -> {}

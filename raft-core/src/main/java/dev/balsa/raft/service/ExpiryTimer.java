@@ -60,7 +60,8 @@ final class ExpiryTimer {
 
     /** The highest time that a tick may state by now. */
     long reached(RaftNode<?> node) {
-      long elapsed = TimeUnit.NANOSECONDS.toMillis(RunningNode.of(node).clock().nanoTime() - startNanos);
+      long elapsed =
+          TimeUnit.NANOSECONDS.toMillis(RunningNode.of(node).clock().nanoTime() - startNanos);
       return from + Math.min(millis, elapsed);
     }
 
@@ -161,7 +162,8 @@ final class ExpiryTimer {
       return;
     }
     var _ =
-        RunningNode.of(node).afterInternal(Duration.ofMillis(awaited.millis))
+        RunningNode.of(node)
+            .afterInternal(Duration.ofMillis(awaited.millis))
             .whenComplete(
                 (none, failure) -> {
                   if (failure == null) {

@@ -52,7 +52,8 @@ final class KeyedAttempts<R> implements Call.Attempt<R> {
     if (owner != null) {
       operation = Operation.owned(owner, operation);
     }
-    return RunningNode.of(node).proposeChecked(CheckedEntry.repeatable(Operation.CODEC.encode(operation)), origin);
+    return RunningNode.of(node)
+        .proposeChecked(CheckedEntry.repeatable(Operation.CODEC.encode(operation)), origin);
   }
 
   /** The fence also rejects calls on a member that lagged, or that only overlap an expiry. */

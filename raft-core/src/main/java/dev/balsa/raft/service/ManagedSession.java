@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import java.util.Objects;
 import dev.balsa.raft.health.CallTrace;
 import dev.balsa.raft.health.Calls;
 import dev.balsa.raft.load.SessionWindow;
@@ -17,6 +16,7 @@ import dev.balsa.raft.service.RejectedException.Reason;
 import dev.balsa.raft.service.control.TypedControl;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -67,8 +67,7 @@ final class ManagedSession<C, R> implements Control.NodeSession {
     final CompletableFuture<Applied<R>> result;
     final long startNanos = node.clock().nanoTime();
 
-    Command(
-        Encoded<C> encoded, Duration retryTime, CompletableFuture<Applied<R>> result) {
+    Command(Encoded<C> encoded, Duration retryTime, CompletableFuture<Applied<R>> result) {
       this.encoded = encoded;
       this.retryTime = retryTime;
       this.result = result;
@@ -127,10 +126,13 @@ final class ManagedSession<C, R> implements Control.NodeSession {
   @SuppressWarnings("unchecked") // each command brings the codec of the client that has sent it
   static <C, R> ManagedSession<C, R> on(Control control, RaftNode<Applied<R>> node) {
     Codec<C> commands = (Codec<C>) control.commands();
-      return (ManagedSession<C, R>)
-          Objects.requireNonNull(
-              control.managedSession.updateAndGet(
-                  old -> old != null && old.node().equals(node) ? old : new ManagedSession<>(commands, node)));
+    return (ManagedSession<C, R>)
+        Objects.requireNonNull(
+            control.managedSession.updateAndGet(
+                old ->
+                    old != null && old.node().equals(node)
+                        ? old
+                        : new ManagedSession<>(commands, node)));
   }
 
   CompletableFuture<Applied<R>> execute(TypedClient<C, R> caller, C command) {

@@ -36,7 +36,11 @@ public final class Mapping<T> {
     Objects.requireNonNull(toStored, "toStored");
     Objects.requireNonNull(fromStored, "fromStored");
     this.rule =
-        new MappingRule(type, storedType, value -> toStored.apply(type.cast(value)), stored -> fromStored.apply((S) stored));
+        new MappingRule(
+            type,
+            storedType,
+            value -> toStored.apply(type.cast(value)),
+            stored -> fromStored.apply((S) stored));
   }
 
   /**

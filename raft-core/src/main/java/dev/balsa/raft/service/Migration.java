@@ -94,16 +94,12 @@ public final class Migration {
     return statements;
   }
 
-  /**
-   * A copy with this source.
-   */
+  /** A copy with this source. */
   public Migration withSource(Source origin) {
     return new Migration(version, statements, action, origin);
   }
 
-  /**
-   * Where it was loaded from.
-   */
+  /** Where it was loaded from. */
   public Source source() {
     return source;
   }

@@ -335,6 +335,5 @@ public final class Session<C, R> {
     SessionOwner stored() {
       return new SessionOwner(id, sharePercent, isBound);
     }
-
   }
 }

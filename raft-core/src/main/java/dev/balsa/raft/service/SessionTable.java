@@ -215,7 +215,10 @@ final class SessionTable<R> {
   }
 
   private Applied<R> applySequenced(
-      Operation.Sequenced command, @Nullable SessionOwner caller, long index, Execution<R> execution)
+      Operation.Sequenced command,
+      @Nullable SessionOwner caller,
+      long index,
+      Execution<R> execution)
       throws Exception {
     long id = command.session();
     byte[] session = rows.recent.get(sessionKey(id));
@@ -362,7 +365,8 @@ final class SessionTable<R> {
     return Applied.of(result, index, false, clock());
   }
 
-  private void store(byte[] key, byte[] row, Fingerprint fingerprint, @Nullable SessionOwner payer) {
+  private void store(
+      byte[] key, byte[] row, Fingerprint fingerprint, @Nullable SessionOwner payer) {
     if (key[0] == SessionRows.RESULT) {
       rows.recent.putResult(key, row, fingerprint);
       return;

@@ -121,8 +121,8 @@ final class ShapeGate {
   }
 
   private static CompletableFuture<Boolean> afterHeldEntries(RaftNode<?> node) {
-    return RunningNode.of(node).proposeChecked(
-            CheckedEntry.repeatable(Operation.CODEC.encode(new Operation.Close(0))))
+    return RunningNode.of(node)
+        .proposeChecked(CheckedEntry.repeatable(Operation.CODEC.encode(new Operation.Close(0))))
         .handle(
             (applied, failure) -> {
               if (failure != null) {

@@ -99,8 +99,8 @@ public final class TypedClient<C, R> {
   }
 
   /**
-   * A client for a port that has decoded its commands with {@code commands}. It encodes
-   * them with the state machine's codec, unless they are of other classes than the machine's.
+   * A client for a port that has decoded its commands with {@code commands}. It encodes them with
+   * the state machine's codec, unless they are of other classes than the machine's.
    */
   public static <C, R> TypedClient<C, R> forPort(Codec<C> commands, RaftNode<Applied<R>> member) {
     List<RaftNode<Applied<R>>> members = List.of(member);
@@ -228,7 +228,8 @@ public final class TypedClient<C, R> {
           byte[] entry = Operation.CODEC.encode(new Operation.Plain(encoded.payload()));
           Origin origin = originOf(encoded, 0);
           return node ->
-              RunningNode.of(node).proposeChecked(new CheckedEntry(entry, false, OptionalLong.of(term)), origin);
+              RunningNode.of(node)
+                  .proposeChecked(new CheckedEntry(entry, false, OptionalLong.of(term)), origin);
         });
   }
 
@@ -526,7 +527,8 @@ public final class TypedClient<C, R> {
 
   /** Begins the trace of a local call, under the current thread's span; null without a tracer. */
   static @Nullable CallTrace maybeTrace(RaftNode<?> node, Encoded<?> command) {
-    return RunningNode.of(node).calls()
+    return RunningNode.of(node)
+        .calls()
         .maybeTrace(node.group(), Calls.Kind.COMMAND, command.command().getClass(), null);
   }
 

@@ -5,6 +5,7 @@ import dev.balsa.raft.health.DatabaseNotes;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.node.machine.Transactions;
 import dev.balsa.raft.release.WrongBuildException;
+import dev.balsa.raft.service.codec.Streams;
 import dev.balsa.raft.service.release.KeptRelease;
 import dev.balsa.raft.service.release.Overrides;
 import dev.balsa.raft.service.release.Release;

@@ -7,7 +7,6 @@ import dev.balsa.raft.node.machine.Transactions;
 import dev.balsa.raft.service.RejectedException.Reason;
 import dev.balsa.raft.service.codec.DerivedCodecs;
 import dev.balsa.raft.service.control.SkipControl;
-import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.service.release.KeptRelease;
 import dev.balsa.raft.service.release.Release;
 import dev.balsa.raft.service.replay.ExpectedEffects;
@@ -55,7 +54,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
   /** A batch is being applied, or has failed and left a part of its changes. */
   boolean hasUnfinishedBatch;
 
-  /** See {@link TypedControl#takeAppliedType}. */
+  /** See {@code HostedMachine.takeAppliedType}. */
   @Nullable Class<?> appliedType;
 
   /** Null in a running member. */
@@ -225,7 +224,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
   /** Not in the constructor, because it calls methods of the subclass. Any thread. */
   void requireFittingCopies() {}
 
-  /** See {@link TypedControl#loadKeptRelease}. */
+  /** See {@code HostedMachine.loadKeptRelease}. */
   void loadKeptRelease(@Nullable Path directory) throws IOException {}
 
   /** Encodes as all members do, whatever their code: a result's size counts toward the limits. */

@@ -5,6 +5,7 @@ import dev.balsa.raft.health.UnencodableState;
 import dev.balsa.raft.service.codec.DerivedCodecs;
 import dev.balsa.raft.service.codec.Encoding;
 import dev.balsa.raft.service.codec.StateHasher;
+import dev.balsa.raft.service.codec.Streams;
 import dev.balsa.raft.service.snapshot.InitialState;
 import dev.balsa.raft.service.snapshot.SnapshotMode;
 import dev.balsa.raft.service.snapshot.StateScope;

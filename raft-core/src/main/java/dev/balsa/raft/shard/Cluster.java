@@ -8,7 +8,6 @@ import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.Members;
-import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.impl.RunningHost;
 import dev.balsa.raft.node.impl.RunningNode;
@@ -34,7 +33,10 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 record Cluster(
-    RunningHost host, Catalog catalog, RaftNode<Applied<Change.Outcome>> node, Dispatcher dispatcher) {
+    RunningHost host,
+    Catalog catalog,
+    RaftNode<Applied<Change.Outcome>> node,
+    Dispatcher dispatcher) {
   long self() {
     return host.self().id();
   }

@@ -103,9 +103,8 @@ final class Conversion implements Dispatcher.Follower {
   }
 
   private CompletableFuture<?> adopt() {
-    return RunningHost.of(cluster
-        .host()
-        ).inspect(group, Long.MAX_VALUE)
+    return RunningHost.of(cluster.host())
+        .inspect(group, Long.MAX_VALUE)
         .thenCompose(
             stored ->
                 adopt(

@@ -80,9 +80,8 @@ record InventorySteps(Cluster cluster, Placement shard, Inventory inventory, Raf
   }
 
   private CompletableFuture<?> check(long host, Leftover leftover) {
-    return RunningHost.of(cluster
-        .host()
-        ).inspect(node.group(), leftover.copy().last().index())
+    return RunningHost.of(cluster.host())
+        .inspect(node.group(), leftover.copy().last().index())
         .thenApply(
             log ->
                 leftover

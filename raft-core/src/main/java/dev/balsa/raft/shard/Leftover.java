@@ -2,7 +2,7 @@
 package dev.balsa.raft.shard;
 
 import dev.balsa.raft.model.EntryId;
-import dev.balsa.raft.node.StoredLog;
+import dev.balsa.raft.node.context.StoredLog;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 

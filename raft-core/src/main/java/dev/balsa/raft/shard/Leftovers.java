@@ -2,7 +2,7 @@
 package dev.balsa.raft.shard;
 
 import dev.balsa.raft.node.RaftHost;
-import dev.balsa.raft.node.StoredLog;
+import dev.balsa.raft.node.context.StoredLog;
 import dev.balsa.raft.node.impl.RunningHost;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import java.util.Map;
@@ -98,7 +98,8 @@ final class Leftovers {
     if (host.isDeleted(id)) {
       return delete(id); // Its files may be left.
     } else if (log == null) {
-      return RunningHost.of(host).inspect(id, Long.MAX_VALUE)
+      return RunningHost.of(host)
+          .inspect(id, Long.MAX_VALUE)
           .thenAcceptAsync(
               found -> found.ifPresentOrElse(each -> logs.put(id, each), () -> stored.remove(id)),
               cluster.dispatcher()::execute);

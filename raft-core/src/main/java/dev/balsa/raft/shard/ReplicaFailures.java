@@ -2,8 +2,8 @@
 package dev.balsa.raft.shard;
 
 import dev.balsa.raft.spi.CorruptDataException;
-import dev.balsa.raft.spi.ExponentialBackoff;
 import dev.balsa.raft.spi.TransientStorageException;
+import dev.balsa.raft.util.ExponentialBackoff;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;

@@ -25,9 +25,8 @@ record ReplicaHealth(Cluster cluster, long group, Map<Long, String> unhealthy) {
   private static final long RETRY_MILLIS = 250;
 
   static CompletableFuture<ReplicaHealth> of(Cluster cluster, long group, Set<Long> hosts) {
-    return RunningHost.of(cluster
-        .host()
-        ).unhealthyReplicas(group, hosts)
+    return RunningHost.of(cluster.host())
+        .unhealthyReplicas(group, hosts)
         .thenApply(found -> new ReplicaHealth(cluster, group, found));
   }
 

@@ -316,9 +316,8 @@ final class ReplicaReconciler<R, M extends StateMachine<Applied<R>>>
     if (Founding.generationOf(recorded.founding().index()) == 0) {
       return start(id, shard);
     }
-    return RunningHost.of(cluster
-        .host()
-        ).inspect(id, Long.MAX_VALUE)
+    return RunningHost.of(cluster.host())
+        .inspect(id, Long.MAX_VALUE)
         .exceptionally(unreadable -> Optional.empty()) // the start reports why
         .thenComposeAsync(
             log -> {

@@ -149,9 +149,8 @@ final class ShardCopy {
 
   private CompletableFuture<?> write(Backup backup, long source, Founding founding) {
     requireCurrent(founding);
-    return RunningHost.of(cluster
-        .host()
-        ).restoreGroup(id, backup, source, founding)
+    return RunningHost.of(cluster.host())
+        .restoreGroup(id, backup, source, founding)
         .thenRun(() -> restore.replicas().copies.onAdvanced(id))
         .exceptionally(
             failure -> {

@@ -59,9 +59,8 @@ record ShardRestore(
 
   /** The founding of this host's replica, which an earlier attempt may have stopped. */
   CompletableFuture<Founding> storedFounding(long id) {
-    return RunningHost.of(cluster
-        .host()
-        ).inspect(id, Long.MAX_VALUE)
+    return RunningHost.of(cluster.host())
+        .inspect(id, Long.MAX_VALUE)
         .thenApply(found -> found.map(log -> log.membership().founding()).orElse(Founding.NONE))
         .exceptionally(unreadable -> runningFounding(id));
   }
@@ -332,7 +331,8 @@ record ShardRestore(
   }
 
   Founding successor(Configuration recorded, Founding stored, long floor) {
-    long seed = cluster.host().self().incarnation() ^ RunningNode.of(cluster.node()).clock().nanoTime();
+    long seed =
+        cluster.host().self().incarnation() ^ RunningNode.of(cluster.node()).clock().nanoTime();
     // The catalog has no founding for a shard that was lost before its leader could report one.
     Founding old = recorded.founding().isNone() ? new Founding(seed | 1, 1) : recorded.founding();
     // A shard that a restored cluster's backup left out has never reached that cluster's indexes.
@@ -343,9 +343,8 @@ record ShardRestore(
 
   private CompletableFuture<?> copy(long id, Backup backup, Founding founding) {
     requireCurrent(id, founding);
-    return RunningHost.of(cluster
-        .host()
-        ).restoreGroup(id, backup, founding)
+    return RunningHost.of(cluster.host())
+        .restoreGroup(id, backup, founding)
         .exceptionally(
             failure -> {
               boolean isOccupied =

@@ -440,8 +440,7 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
 
   /**
    * Freezes this host's replica of a shard, or of {@link #CATALOG_GROUP}, for a backup. Fails as
-   * {@link #replica} and {@link RaftNode#capture} do. Close the image, and do not cancel the
-   * future.
+   * {@link #replica} and {@link RaftNode#backup} do. Close the image, and do not cancel the future.
    */
   public CompletableFuture<GroupImage> capture(long group) {
     return backups.capture(group);
@@ -724,7 +723,8 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
       } else {
         node = host.join(CATALOG_GROUP, catalog, founders);
       }
-      Cluster cluster = new Cluster(RunningHost.of(host), catalog, node, new Dispatcher(catalog, node));
+      Cluster cluster =
+          new Cluster(RunningHost.of(host), catalog, node, new Dispatcher(catalog, node));
       LocalReplicas<R, M> replicas =
           new LocalReplicas<>(cluster, id -> checked(id, machines.apply(id), catalog), onStart);
       TypedControl.find(node)
@@ -749,7 +749,9 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
       try {
         // A kept release that does not fit must fail this start, and not each replica's.
         Path directory =
-            host.options().checkRelease() ? RunningHost.of(host).machineDirectory().orElse(null) : null;
+            host.options().checkRelease()
+                ? RunningHost.of(host).machineDirectory().orElse(null)
+                : null;
         TypedControl.find(machine).ifPresent(control -> control.loadKeptRelease(directory));
         return TypedControl.find(machine).map(TypedControl::supportedVersion).orElse(1);
       } finally {

@@ -24,7 +24,7 @@ public interface MachineContext {
 
   /**
    * An existing directory for temporary files, which all groups of the host share and which
-   * outlives them. Give the files hidden names or unlink them, as {@link TemporaryDirectory} does.
+   * outlives them. Give the files hidden names or unlink them.
    */
   default Path temporaryDirectory() {
     return directory();

@@ -3,9 +3,7 @@ package dev.balsa.raft.tls;
 
 import org.jspecify.annotations.NullMarked;
 
-/**
- * A key manager that knows where its certificates come from. For any thread.
- */
+/** A key manager that knows where its certificates come from. For any thread. */
 @NullMarked
 public interface CertificateSource {
   /** The certificate's file, or else its subject, for the log. */

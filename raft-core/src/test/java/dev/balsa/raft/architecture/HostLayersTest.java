@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.architecture;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMethods;
@@ -29,7 +31,7 @@ import java.util.TreeSet;
 class HostLayersTest {
   private static final String NODE = "dev.balsa.raft.node";
 
-  /** Each layer, followed by the layers that it may use besides context, metrics and sched. */
+  /** Each layer, followed by the layers that it may use besides the common ones. */
   private static final String[][] LAYERS = {
     {
       "host",
@@ -50,7 +52,6 @@ class HostLayersTest {
       "loop",
       "halting",
       "recovery",
-      "check",
       "control",
       "repair",
       "stale",
@@ -64,30 +65,27 @@ class HostLayersTest {
       "request",
       "admission"
     },
-    {"halting", "leadership", "snapshot", "apply", "control", "request"},
-    {
-      "recovery", "check", "control", "repair", "snapshot", "storage", "peers", "durable", "request"
-    },
-    {"rewind", "snapshot", "apply", "durable", "request"},
-    {"check", "control", "request"},
+    {"halting", "leadership", "apply"},
+    {"recovery", "control", "repair", "snapshot", "storage", "peers", "durable", "request"},
     {"repair", "stale", "snapshot", "storage", "peers", "durable"},
     {"stale", "storage", "peers"},
     {"leadership", "reconfig", "control", "peers", "request"},
     {"snapshot", "durable", "apply", "storage", "request"},
     {"apply", "durable", "request", "admission"},
     {"reconfig", "control", "peers", "request"},
-    {"control", "request"},
+    {"control"},
     {"storage"},
     {"peers", "durable"},
     {"durable"},
     {"request", "admission"},
+    {"machine"},
     {"context"}
   };
 
   @ArchTest
   static void layersDependInOneDirection(JavaClasses classes) {
     LayeredArchitecture layers = layeredArchitecture().consideringOnlyDependenciesInLayers();
-    Set<String> known = new TreeSet<>(Set.of(NODE, NODE + ".threads"));
+    Set<String> known = new TreeSet<>(Set.of(NODE, NODE + ".impl", NODE + ".threads"));
     for (String base : List.of("sched", "metrics", "admission")) {
       layers = layers.layer(base).definedBy(NODE + "." + base);
       layers = layers.whereLayer(base).mayOnlyAccessLayers("sched");
@@ -100,6 +98,9 @@ class HostLayersTest {
     for (String[] layer : LAYERS) {
       Set<String> allowed = new TreeSet<>(Set.of(layer));
       allowed.addAll(Set.of("context", "metrics", "sched"));
+      if (!layer[0].equals("context")) {
+        allowed.add("machine");
+      }
       layers = layers.whereLayer(layer[0]).mayOnlyAccessLayers(allowed.toArray(String[]::new));
     }
     layers.check(classes);
@@ -115,20 +116,32 @@ class HostLayersTest {
           .that()
           .resideInAPackage(NODE + ".*")
           .and()
-          .resideOutsideOfPackage(NODE + ".threads")
+          .resideOutsideOfPackages(NODE + ".impl", NODE + ".threads")
           .should()
           .dependOnClassesThat()
-          .haveNameMatching(NODE + "\\.(RaftHost|RaftNode|threads\\.).*");
+          .haveNameMatching(NODE + "\\.(RaftHost|RaftNode|impl\\.|threads\\.).*");
 
+  /** The packages of the group's parts may use all of the host; the rest of the layer may not. */
   @ArchTest
-  static final ArchRule theServiceLayerUsesOnlyThePublicHost =
+  static final ArchRule onlyTheTypedPartsUseTheInsideOfAGroup =
       noClasses()
           .that()
-          .resideInAnyPackage(
-              "dev.balsa.raft.service", "dev.balsa.raft.shard", "dev.balsa.raft.diagnosis")
+          .resideInAPackage("dev.balsa.raft.(service|shard|diagnosis)..")
+          .and()
+          .resideOutsideOfPackage("dev.balsa.raft.service.(parts|check|polls|halting|rewind)")
+          .should()
+          .dependOnClassesThat(
+              resideInAPackage(NODE + ".*")
+                  .and(resideOutsideOfPackage(NODE + ".(impl|machine|context|metrics|loop)")));
+
+  @ArchTest
+  static final ArchRule theServiceLayerDoesNotUseTheInsideOfTheAlgorithm =
+      noClasses()
+          .that()
+          .resideInAPackage("dev.balsa.raft.(service|shard|diagnosis)..")
           .should()
           .dependOnClassesThat()
-          .resideInAnyPackage(NODE + ".*", "dev.balsa.raft.(engine|log|tracker|membership|state)");
+          .resideInAPackage("dev.balsa.raft.(hosted|engine|log|tracker|membership|state)");
 
   @ArchTest
   static final ArchRule theHostDoesNotUseTheServiceLayer =
@@ -137,7 +150,7 @@ class HostLayersTest {
           .resideInAPackage(NODE + "..")
           .should()
           .dependOnClassesThat()
-          .resideInAPackage("dev.balsa.raft.service");
+          .resideInAnyPackage("dev.balsa.raft.(service|shard|diagnosis)..");
 
   /** An input that bypassed GroupCore would find the core's time behind, and get no iteration. */
   @ArchTest

@@ -16,13 +16,17 @@ import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import dev.balsa.raft.quorum.Quorum;
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.Since;
 import java.net.URLConnection;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import javax.net.ssl.TrustManager;
 
-/** The rules for the whole jar. The algorithm's own are in its {@code ArchitectureTest}. */
+/**
+ * The rules for the host and the services. The algorithm's own are in its {@code ArchitectureTest}.
+ */
 @AnalyzeClasses(
     packages = "dev.balsa.raft",
     importOptions = {ImportOption.DoNotIncludeTests.class, ImportOption.DoNotIncludeJars.class})
@@ -34,7 +38,7 @@ class LibraryRulesTest {
 
   @ArchTest
   static final ArchRule backup =
-      mayUseOnly(".backup..", ".spi..", ".lease..", ".digest..", ".model..");
+      mayUseOnly(".backup..", ".spi..", ".util..", ".lease..", ".digest..", ".model..");
 
   @ArchTest
   static final ArchRule theServiceLayerHasNoPackageCycle =
@@ -45,14 +49,14 @@ class LibraryRulesTest {
                   "are in the service layer",
                   slice -> slice.getNamePart(1).matches("(service|shard|diagnosis|placement).*")))
           .should()
-          .beFreeOfCycles();
+          .beFreeOfCycles()
+          // The API's Codec makes the codecs that implement it.
+          .ignoreDependency(
+              JavaClass.Predicates.resideInAPackage(ROOT + ".service.codec"),
+              JavaClass.Predicates.belongToAnyOf(Codec.class, Since.class));
 
   @ArchTest
-  static final ArchRule codecsKnowNoOtherPartOfTheService = ServiceSet.CODECS.mayUseOnly();
-
-  @ArchTest
-  static final ArchRule theSessionTableKnowsNoClient =
-      ServiceSet.TABLE.mayUseOnly(ServiceSet.CODECS, ServiceSet.API);
+  static final ArchRule theSessionTableKnowsNoClient = ServiceSet.TABLE.mayUseOnly(ServiceSet.API);
 
   @ArchTest
   static final ArchRule theHostUsesOnlyThePublicAlgorithmAndQuorum =

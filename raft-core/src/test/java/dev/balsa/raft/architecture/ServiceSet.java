@@ -8,7 +8,6 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.lang.ArchRule;
 import java.util.EnumSet;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * The four sets of classes in {@code dev.balsa.raft.service}, which ARCHITECTURE.md describes. They
@@ -16,26 +15,20 @@ import java.util.stream.Stream;
  * set of its outer class, unless it is named itself.
  */
 enum ServiceSet {
-  CODECS(
-      """
-      BuiltInCodecs Codec CollectionCodecs CollectionWriter Derived DerivedCodecs Encoding Mapping
-      Payload PersistentCodecs RecordCodec RequiredVersions Since SortedKeys StateHasher Streams
-      UnsupportedTypes
-      """),
   TABLE(
       """
       ExpiryTimer FactSet Fingerprint Holdings KeyQueue KeyTimes Operation RecentRows RowBytes
-      SessionExpiry SessionLimits SessionRows SessionTable StoredKeys TickBudget
+      SessionExpiry SessionLimits SessionOwner SessionRows SessionTable StoredKeys TickBudget
       """),
   CLIENT(
       """
-      Attempts Call DecodeCheck KeepAlive LocalChannel ManagedSession OrderedQueue OrderedSession
-      Session ShapeGate TypedClient TypedGroup
+      Call Encoded KeepAlive KeyedAttempts LocalChannel ManagedSession OrderedQueue OrderedSession
+      Session TypedClient TypedGroup
       """),
   API(
       """
-      Applied Checked Checks Control DeclaredResults GroupSettings Migration Migrations
-      RecordedSettings RejectedException Returns Session$Owner Skips SupervisedReplay Timed
+      Applied Checked Checks Codec Control DeclaredResults DecodeCheck GroupSettings Migration Migrations
+      RecordedSettings RejectedException Returns ShapeGate Skips SupervisedReplay Timed
       TypedDurableStateMachine TypedMachine TypedStateMachine Versioned
       """);
 
@@ -64,7 +57,6 @@ enum ServiceSet {
 
   private boolean contains(JavaClass type) {
     String name = type.getBaseComponentType().getName().replace(PACKAGE + ".", "");
-    boolean isNamed = Stream.of(values()).anyMatch(set -> set.names.contains(name));
-    return names.contains(isNamed ? name : name.replaceFirst("\\$.*", ""));
+    return names.contains(name.replaceFirst("\\$.*", ""));
   }
 }

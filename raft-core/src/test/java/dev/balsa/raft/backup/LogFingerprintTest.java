@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.backup.replay.LogFingerprint;
 import dev.balsa.raft.backup.replay.LogFingerprint.Match;
-import dev.balsa.raft.contract.MemoryLogEngine;
 import dev.balsa.raft.lease.LeaseReads;
+import dev.balsa.raft.memory.MemoryLogEngine;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.EntryType;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.contract;
 
+import dev.balsa.raft.memory.MemoryLogEngine;
 import dev.balsa.raft.spi.LogEngine;
 import java.io.Closeable;
 import java.io.File;

@@ -3,6 +3,7 @@ package dev.balsa.raft.contract;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.memory.MemoryLogEngine;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.LogIdentity;

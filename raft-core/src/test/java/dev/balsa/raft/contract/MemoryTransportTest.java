@@ -3,6 +3,9 @@ package dev.balsa.raft.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.memory.MemoryNetwork;
+import dev.balsa.raft.memory.MemoryTransport;
+import dev.balsa.raft.memory.RecordingListener;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Route;
 import dev.balsa.raft.message.TimeoutNow;

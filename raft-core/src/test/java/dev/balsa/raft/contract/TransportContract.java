@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.contract;
 
-import static dev.balsa.raft.contract.RecordingListener.await;
+import static dev.balsa.raft.memory.RecordingListener.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.contract.RecordingListener.Received;
-import dev.balsa.raft.contract.RecordingListener.Refused;
+import dev.balsa.raft.memory.MemorySnapshot;
+import dev.balsa.raft.memory.RecordingListener;
+import dev.balsa.raft.memory.RecordingListener.Received;
+import dev.balsa.raft.memory.RecordingListener.Refused;
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.Message;

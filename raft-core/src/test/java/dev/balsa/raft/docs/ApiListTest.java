@@ -4,53 +4,24 @@ package dev.balsa.raft.docs;
 import static dev.balsa.raft.docs.PublishedSources.matches;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.RawNode;
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.planted.ScenarioTags;
 import java.io.IOException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.nio.file.Files;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** The exported API grows only on purpose, and its introductions start from the same types. */
 class ApiListTest {
   private static final String LIST = "docs/5-reference/api-types.txt";
-
-  /** Released with {@code @hidden}, so they must stay public. Add nothing here. */
-  private static final List<String> RELEASED_HIDDEN =
-      List.of(
-          "dev.balsa.raft.service.rewind.OfflineReplay",
-          "dev.balsa.raft.node.RaftNode#afterForRetry",
-          "dev.balsa.raft.node.RaftNode#afterInternal",
-          "dev.balsa.raft.node.RaftNode#problems",
-          "dev.balsa.raft.node.RaftNode#proposeChecked",
-          "dev.balsa.raft.node.RepairStatus#withProblem",
-          "dev.balsa.raft.service.Migration#Source",
-          "dev.balsa.raft.service.Migration#source",
-          "dev.balsa.raft.service.Migration#withSource",
-          "dev.balsa.raft.service.TypedClient#forPort",
-          "dev.balsa.raft.service.control.CheckControl",
-          "dev.balsa.raft.spi.DataFiles",
-          "dev.balsa.raft.node.machine.EntrySkipper",
-          "dev.balsa.raft.spi.ExponentialBackoff",
-          "dev.balsa.raft.spi.MachineControl",
-          "dev.balsa.raft.service.control.MigrationControl",
-          "dev.balsa.raft.spi.Quantities",
-          "dev.balsa.raft.spi.TemporaryDirectory",
-          "dev.balsa.raft.spi.dns.HostNames",
-          "dev.balsa.raft.tls.CertificateExpiry",
-          "dev.balsa.raft.tls.CertificateSource",
-          "dev.balsa.raft.wal.fs.RehearsalFileSystem");
-
-  private static final Pattern HIDDEN_TAG = Pattern.compile("\\*[ \\t]*@hidden\\b");
-
-  /** A declaration's indentation and name, after the end of its comment and its annotations. */
-  private static final Pattern DECLARATION =
-      Pattern.compile("(?m)\\*/\\R(?: *@.*\\R)*( *)[^(=;{]*?(\\w+)\\s*[(=;{]");
 
   private static PublishedSources published;
 
@@ -80,20 +51,22 @@ class ApiListTest {
   }
 
   @Test
-  void nothingNewIsHidden() {
-    List<String> hidden = new ArrayList<>();
-    published.sources().forEach((type, text) -> hidden.addAll(hiddenIn(type, text)));
-
-    assertThat(hidden)
+  void nothingIsHidden() {
+    assertThat(published.sources().keySet())
         .as("Add no @hidden. Put what Balsa's modules share into an unexported package")
-        .containsExactlyInAnyOrderElementsOf(RELEASED_HIDDEN);
+        .noneMatch(type -> published.sources().get(type).contains("@hidden"));
   }
 
   @Test
-  void hiddenTypesAreMarkedInternal() throws IOException {
-    assertThat(RELEASED_HIDDEN)
-        .filteredOn(name -> !name.contains("#"))
-        .isSubsetOf(listed("internal"));
+  void theApiStaysSmall() {
+    assertThat(published.exportedTypes()).hasSizeLessThanOrEqualTo(225);
+    assertThat(publicMethods(RawNode.class)).hasSizeLessThanOrEqualTo(40);
+    assertThat(publicMethods(RaftNode.class)).hasSizeLessThanOrEqualTo(48);
+    assertThat(publicMethods(RaftHost.class)).hasSizeLessThanOrEqualTo(35);
+  }
+
+  private static Stream<Method> publicMethods(Class<?> type) {
+    return Stream.of(type.getDeclaredMethods()).filter(it -> Modifier.isPublic(it.getModifiers()));
   }
 
   @Test
@@ -113,17 +86,6 @@ class ApiListTest {
         .hasSizeBetween(20, 30)
         .containsExactlyInAnyOrderElementsOf(
             listed("recommended").stream().map(name -> name.replaceAll(".*\\.", "")).toList());
-  }
-
-  private static List<String> hiddenIn(String type, String text) {
-    List<String> names = new ArrayList<>();
-    Matcher tag = HIDDEN_TAG.matcher(text);
-    Matcher declaration = DECLARATION.matcher(text);
-    while (tag.find()) {
-      boolean isMember = declaration.find(tag.end()) && !declaration.group(1).isEmpty();
-      names.add(isMember ? type + "#" + declaration.group(2) : type);
-    }
-    return names;
   }
 
   private static List<String> listed(String mark) throws IOException {

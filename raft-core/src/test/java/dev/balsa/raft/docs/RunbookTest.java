@@ -3,7 +3,7 @@ package dev.balsa.raft.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.diagnosis.ProblemKind;
+import dev.balsa.raft.diagnosis.status.ProblemKind;
 import dev.balsa.raft.node.context.Runbook;
 import dev.balsa.raft.planted.ScenarioTags;
 import java.io.IOException;

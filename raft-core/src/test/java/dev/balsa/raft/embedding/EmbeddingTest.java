@@ -4,8 +4,8 @@ package dev.balsa.raft.embedding;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.contract.MemoryLogEngine;
-import dev.balsa.raft.contract.MemoryNetwork;
+import dev.balsa.raft.memory.MemoryLogEngine;
+import dev.balsa.raft.memory.MemoryNetwork;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;

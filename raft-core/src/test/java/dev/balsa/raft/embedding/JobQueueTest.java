@@ -3,10 +3,10 @@ package dev.balsa.raft.embedding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.MemoryLogEngine;
-import dev.balsa.raft.contract.MemoryNetwork;
 import dev.balsa.raft.embedding.JobQueue.Job;
 import dev.balsa.raft.embedding.JobQueue.Stage;
+import dev.balsa.raft.memory.MemoryLogEngine;
+import dev.balsa.raft.memory.MemoryNetwork;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.node.Members;

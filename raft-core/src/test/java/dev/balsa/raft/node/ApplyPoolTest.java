@@ -5,7 +5,7 @@ import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.contract.MemoryNetwork;
+import dev.balsa.raft.memory.MemoryNetwork;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.threads.HostThreads;
 import java.io.IOException;

@@ -76,7 +76,8 @@ class DiskBehindTest {
     TestMember sick = cluster.follower();
     cluster.tick(20);
     sick.held.add("log");
-    var repeatable = RunningNode.of(sick.node()).proposeChecked(CheckedEntry.repeatable(Tally.command("a")));
+    var repeatable =
+        RunningNode.of(sick.node()).proposeChecked(CheckedEntry.repeatable(Tally.command("a")));
     var plain = sick.node().propose(Tally.command("b"));
     cluster.settle();
     var read = sick.node().readIndex();

@@ -3,8 +3,8 @@ package dev.balsa.raft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.MemoryNetwork;
-import dev.balsa.raft.contract.MemoryTransport;
+import dev.balsa.raft.memory.MemoryNetwork;
+import dev.balsa.raft.memory.MemoryTransport;
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Route;

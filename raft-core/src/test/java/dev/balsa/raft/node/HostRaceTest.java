@@ -3,7 +3,7 @@ package dev.balsa.raft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.Preemption;
+import dev.balsa.raft.memory.Preemption;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.MessageType;
 import dev.balsa.raft.node.impl.RunningHost;
@@ -178,7 +178,8 @@ class HostRaceTest {
     preemption.runToPoint(() -> next.turn("apply"));
 
     // The abort waits for the log worker.
-    Thread aborting = new Thread(() -> RunningHost.of(next.host).abort(new IOException("stuck"), Runnable::run));
+    Thread aborting =
+        new Thread(() -> RunningHost.of(next.host).abort(new IOException("stuck"), Runnable::run));
     aborting.start();
     while (aborting.isAlive()) {
       next.turn("log");

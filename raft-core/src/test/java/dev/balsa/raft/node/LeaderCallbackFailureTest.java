@@ -80,7 +80,8 @@ class LeaderCallbackFailureTest {
         .startsWith(0L, 0L, 0L, 2L, 2L, 2L, 4L, 4L, 4L, 8L, 8L, 8L, 16L, 16L, 16L, 32L)
         .endsWith(32L, 32L, 32L);
     assertThat(hasReadyLeader()).isFalse();
-    assertThat(RunningNode.of(cluster.leader().node()).servingTerm()).isEqualTo(first.status().hardState().term());
+    assertThat(RunningNode.of(cluster.leader().node()).servingTerm())
+        .isEqualTo(first.status().hardState().term());
     assertServes(first);
 
     cluster.all().forEach(member -> member.onReady = term -> {});

@@ -3,9 +3,9 @@ package dev.balsa.raft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.MemoryNetwork;
-import dev.balsa.raft.contract.MemoryTransport;
-import dev.balsa.raft.contract.RecordingListener;
+import dev.balsa.raft.memory.MemoryNetwork;
+import dev.balsa.raft.memory.MemoryTransport;
+import dev.balsa.raft.memory.RecordingListener;
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.AppendEntriesResponse;
 import dev.balsa.raft.message.Heartbeat;

@@ -4,8 +4,8 @@ package dev.balsa.raft.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.contract.Preemption;
 import dev.balsa.raft.lease.LeaseReads;
+import dev.balsa.raft.memory.Preemption;
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.MessageType;
 import dev.balsa.raft.model.Refusal;

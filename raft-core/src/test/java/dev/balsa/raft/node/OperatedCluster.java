@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
-import dev.balsa.raft.contract.MemoryLogEngine;
+import dev.balsa.raft.memory.MemoryLogEngine;
 import dev.balsa.raft.model.Founding;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;

@@ -301,7 +301,8 @@ public class OutcomeTest {
     TestCluster three = TestCluster.ofThree();
     TestMember follower = three.follower();
     three.tick(20);
-    var command = RunningNode.of(follower.node()).proposeChecked(CheckedEntry.repeatable(Tally.command("a")));
+    var command =
+        RunningNode.of(follower.node()).proposeChecked(CheckedEntry.repeatable(Tally.command("a")));
     three.leader().held.add("loop");
     three.tickUntilDone(command);
     assertThat(failure(command)).hasMessageContaining("the leader was replaced before it answered");

@@ -10,6 +10,7 @@ import dev.balsa.raft.message.ReadIndex;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.RequestId;
+import dev.balsa.raft.node.host.DeletionRefusedException;
 import dev.balsa.raft.trace.TraceEvent;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -3,7 +3,7 @@ package dev.balsa.raft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.MemoryTransport;
+import dev.balsa.raft.memory.MemoryTransport;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.impl.RunningHost;
@@ -128,8 +128,9 @@ class StaleAddressTest {
     // Group 2 has member 4 at an address that group 1 has since replaced.
     for (TestMember each : cluster.all()) {
       CompletableFuture<RaftNode<Integer>> added =
-          RunningHost.of(each.host).createGroupAsync(
-              2, new Tally(), ALL.and(absent, "old", "").withPriority(leader.id, 1));
+          RunningHost.of(each.host)
+              .createGroupAsync(
+                  2, new Tally(), ALL.and(absent, "old", "").withPriority(leader.id, 1));
       cluster.tickUntilDone(added);
       each.nodes.put(2L, added.join());
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
-import dev.balsa.raft.contract.MemoryLogEngine;
-import dev.balsa.raft.contract.MemoryTransport;
+import dev.balsa.raft.memory.MemoryLogEngine;
+import dev.balsa.raft.memory.MemoryTransport;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.PeerViolation;
 import dev.balsa.raft.model.RoleType;

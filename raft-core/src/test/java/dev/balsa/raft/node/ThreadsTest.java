@@ -7,8 +7,8 @@ import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.contract.MemoryLogEngine;
-import dev.balsa.raft.contract.MemoryNetwork;
+import dev.balsa.raft.memory.MemoryLogEngine;
+import dev.balsa.raft.memory.MemoryNetwork;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.spi.LogIdentity;

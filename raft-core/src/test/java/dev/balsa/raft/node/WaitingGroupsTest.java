@@ -292,7 +292,8 @@ class WaitingGroupsTest {
           advances.add(RunningNode.of(joiner.node()).snapshotAdvances());
         };
     joiner.transport.afterEachChunk(record);
-    List<ApplyProgress> activity = new ArrayList<>(List.of(RunningNode.of(joiner.node()).applyProgress()));
+    List<ApplyProgress> activity =
+        new ArrayList<>(List.of(RunningNode.of(joiner.node()).applyProgress()));
     joiner.machine().afterRead =
         () -> {
           record.run();

@@ -3,8 +3,8 @@ package dev.balsa.raft.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.diagnosis.Diagnosis;
 import dev.balsa.raft.diagnosis.Readiness;
+import dev.balsa.raft.diagnosis.status.Diagnosis;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.HostMetrics;
 import dev.balsa.raft.node.RaftNode;

@@ -3,9 +3,9 @@ package dev.balsa.raft.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.MemoryLogEngine;
-import dev.balsa.raft.contract.MemoryNetwork;
-import dev.balsa.raft.contract.MemoryTransport;
+import dev.balsa.raft.memory.MemoryLogEngine;
+import dev.balsa.raft.memory.MemoryNetwork;
+import dev.balsa.raft.memory.MemoryTransport;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.Members;

@@ -3,7 +3,7 @@ package dev.balsa.raft.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.diagnosis.Diagnosis;
+import dev.balsa.raft.diagnosis.status.Diagnosis;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeOptions;

@@ -48,7 +48,8 @@ class FullTableTest {
   /** How many operations run before a limit stops one. */
   private int fill(Owner owner, IntFunction<Operation> next) {
     for (int count = 0; count < 100; count++) {
-      RejectedException rejection = log.apply(Operation.owned(owner.stored(), next.apply(count))).rejection;
+      RejectedException rejection =
+          log.apply(Operation.owned(owner.stored(), next.apply(count))).rejection;
       if (rejection != null) {
         assertThat(rejection).hasMessageContainingAll("LIMIT_REACHED", "maxBytes");
         return count;

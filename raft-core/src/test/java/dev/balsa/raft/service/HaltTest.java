@@ -5,7 +5,7 @@ import static dev.balsa.raft.service.ReopenTest.plain;
 import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.MemoryNetwork;
+import dev.balsa.raft.memory.MemoryNetwork;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.HaltedEntry;
 import dev.balsa.raft.node.Members;
@@ -160,7 +160,8 @@ class HaltTest {
         Group.IDS.stream().filter(id -> id != alone).forEach(group::crash);
       }
       group.run(Duration.ofMillis(50));
-      assertThat(RunningNode.of(node(alone)).haltScope()).isNotEqualTo(Optional.of(HaltedEntry.Scope.GROUP));
+      assertThat(RunningNode.of(node(alone)).haltScope())
+          .isNotEqualTo(Optional.of(HaltedEntry.Scope.GROUP));
     }
     assertThat(RunningNode.of(node(alone)).haltScope()).contains(HaltedEntry.Scope.REPLICA);
     assertThat(RaftException.from(group.failureOf(node(alone).propose(plain(1)))).isRetryable())
@@ -429,7 +430,8 @@ class HaltTest {
     start(false);
     RaftNode<Applied<Long>> leader = node(group.leader());
     var _ =
-        RunningNode.of(leader).proposeChecked(CheckedEntry.of(Operation.CODEC.encode(new Operation.Version(2))));
+        RunningNode.of(leader)
+            .proposeChecked(CheckedEntry.of(Operation.CODEC.encode(new Operation.Version(2))));
 
     assertThat(group.failureOf(leader.terminated()))
         .hasMessageContaining("supports only version 1");

@@ -4,6 +4,7 @@ package dev.balsa.raft.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
+import dev.balsa.raft.service.codec.Streams;
 import dev.balsa.raft.spi.StateMachine.Snapshot;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;

@@ -170,7 +170,8 @@ class LargeCommandsTest {
           List.of(
               new Operation.Plain(payload),
               new Operation.Sequenced(machine.open(), 1, 0, payload),
-              Operation.owned(new Session.Owner(7, 50, false).stored(), new Operation.Fenced(0, keyed)))) {
+              Operation.owned(
+                  new Session.Owner(7, 50, false).stored(), new Operation.Fenced(0, keyed)))) {
         byte[] entry = Operation.CODEC.encode(operation);
         byte[] logged = entry.clone();
 

@@ -220,7 +220,8 @@ class OddReplicaTest {
     start(isDurable);
     check();
     group.run(Duration.ofSeconds(3));
-    assertThat(group.failureOf(RunningNode.of(node(1)).capture())).hasMessageContaining("back up another");
+    assertThat(group.failureOf(RunningNode.of(node(1)).capture()))
+        .hasMessageContaining("back up another");
 
     node(1).chooseState();
     lead(1);

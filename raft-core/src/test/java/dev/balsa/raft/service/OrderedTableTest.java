@@ -100,7 +100,8 @@ class OrderedTableTest {
     log.restart();
 
     assertThat(log.apply(command(9, 8)).rejection).hasMessageContaining("another caller");
-    assertThat(rejectionOf(Operation.owned(owner.stored(), command(2, 0)))).isEqualTo(Reason.OUT_OF_ORDER);
+    assertThat(rejectionOf(Operation.owned(owner.stored(), command(2, 0))))
+        .isEqualTo(Reason.OUT_OF_ORDER);
     assertThat(log.apply(Operation.owned(owner.stored(), command(1, 0))).value()).isEqualTo(1);
     assertThat(sessionRow())
         .isEqualTo("0".repeat(32) + "00000000000000053201" + "0000000000000001");

@@ -63,7 +63,9 @@ class RecentRowsTest {
     SessionTable<Long> lazy = new SessionTable<>(Codec.LONG);
     NavigableMap<byte[], byte[]> database = SessionRows.newMap();
     Operation[] opens = {
-      new Operation.Open(), new Operation.Open(true), Operation.owned(OWNER.stored(), new Operation.Open())
+      new Operation.Open(),
+      new Operation.Open(true),
+      Operation.owned(OWNER.stored(), new Operation.Open())
     };
     long[] fronts = new long[4];
     for (int index = 1; index <= 400; index++) {

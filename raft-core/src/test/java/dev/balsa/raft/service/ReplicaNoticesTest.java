@@ -3,10 +3,9 @@ package dev.balsa.raft.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.diagnosis.Diagnosis;
+import dev.balsa.raft.diagnosis.status.Diagnosis;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.CapturedLog;
-import dev.balsa.raft.node.RaftNode;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -109,7 +108,8 @@ class ReplicaNoticesTest {
       long former = group.leader();
       group.crash(former);
       List.copyOf(group.nodes.values()).forEach(node -> group.await(node.restoreFromLeader()));
-      group.runUntil(() -> group.nodes.values().stream().noneMatch(node -> node.condition().isRestoring()));
+      group.runUntil(
+          () -> group.nodes.values().stream().noneMatch(node -> node.condition().isRestoring()));
       long suspect = group.leader();
 
       assertThat(log.lines("gives up restoreFromLeader()"))

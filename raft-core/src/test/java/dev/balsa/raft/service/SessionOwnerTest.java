@@ -118,7 +118,8 @@ class SessionOwnerTest {
             case 2 -> Operation.owned(owner.stored(), keyed("k" + random.nextInt(30)));
             case 3 -> new Operation.Tick((now += 1000) - 1000, 1000);
             default ->
-                Operation.owned(owner.stored(), inSession(session, i, random.nextInt(9) == 0 ? i - 1 : 0));
+                Operation.owned(
+                    owner.stored(), inSession(session, i, random.nextInt(9) == 0 ? i - 1 : 0));
           };
       Applied<Long> applied = log.apply(operation);
       assertThat(restarting.apply(operation)).hasToString(applied.toString());

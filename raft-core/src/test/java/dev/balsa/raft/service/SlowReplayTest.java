@@ -4,8 +4,8 @@ package dev.balsa.raft.service;
 import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.MemoryLogEngine;
-import dev.balsa.raft.contract.MemoryNetwork;
+import dev.balsa.raft.memory.MemoryLogEngine;
+import dev.balsa.raft.memory.MemoryNetwork;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftNode;

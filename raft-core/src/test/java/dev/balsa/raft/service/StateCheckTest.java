@@ -172,7 +172,9 @@ class StateCheckTest {
     StateCheck check = check(leader);
     assertThat(check.verdict()).isEqualTo(Verdict.UNDECIDED);
     assertThat(check.members(Outcome.NOT_COMPARED)).containsExactly(down);
-    assertThat(RunningNode.of(group.nodes.get(leader)).undecidedMembers()).hasSize(2).doesNotContain(down);
+    assertThat(RunningNode.of(group.nodes.get(leader)).undecidedMembers())
+        .hasSize(2)
+        .doesNotContain(down);
     assertThat(group.gauge(leader, "groups_diverged")).isEqualTo(1);
     assertThat(group.gauge(leader, "odd_member")).isZero();
   }

@@ -107,7 +107,9 @@ class StoredFormatTest {
         new Operation.Tick(1, 2, 3), "01 05 0000000000000001 0000000000000002 0000000000000003");
     assertEntry(new Operation.Open(), "01 03");
     Session.Owner owner = new Session.Owner(5, 50, true);
-    assertEntry(Operation.owned(owner.stored(), new Operation.Open()), "01 10 0000000000000005 32 01 01 03");
+    assertEntry(
+        Operation.owned(owner.stored(), new Operation.Open()),
+        "01 10 0000000000000005 32 01 01 03");
     assertEntry(
         Operation.owned(owner.stored(), new Operation.Fenced(9, new Operation.Keyed("k", payload))),
         "01 10 0000000000000005 32 01 01 09 0000000000000009 00000001 6b ab");

@@ -61,7 +61,8 @@ class StoredKeysTest {
     List<byte[]> entries = new ArrayList<>();
     long now = rowsOf(log).nowMillis;
     for (int i = 1; i <= count; i++) {
-      entries.add(Operation.CODEC.encode(Operation.owned(CALLER.stored(), keyed("k" + sent++, log.index))));
+      entries.add(
+          Operation.CODEC.encode(Operation.owned(CALLER.stored(), keyed("k" + sent++, log.index))));
       if (i % 100 == 0) {
         entries.add(Operation.CODEC.encode(new Operation.Tick(now++, 1)));
       }
@@ -282,7 +283,8 @@ class StoredKeysTest {
     for (int percent : List.of(50, 100)) {
       Owner owner = new Owner(percent, percent, false);
       long session =
-          table.applyControl(Operation.owned(owner.stored(), new Operation.Open()), ++index).openedSession;
+          table.applyControl(Operation.owned(owner.stored(), new Operation.Open()), ++index)
+              .openedSession;
       int count = 0;
       for (; count < 100; count++) {
         var command = new Operation.Sequenced(session, count + 1, 0, Log.amount(1));

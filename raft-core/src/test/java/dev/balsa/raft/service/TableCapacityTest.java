@@ -3,7 +3,7 @@ package dev.balsa.raft.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.diagnosis.Problem;
+import dev.balsa.raft.diagnosis.status.Problem;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.service.control.TypedControl;

@@ -76,7 +76,8 @@ class TypedClientTest {
   void undecodableEntryStopsTheGroupUntilItIsSkipped() {
     long index = group.await(client.propose(1L)).index() + 1;
     RaftNode<Applied<Long>> leader = group.nodes.get(group.leader());
-    assertThat(group.failureOf(RunningNode.of(leader).proposeChecked(CheckedEntry.of(new byte[] {9}))))
+    assertThat(
+            group.failureOf(RunningNode.of(leader).proposeChecked(CheckedEntry.of(new byte[] {9}))))
         .isInstanceOf(OutcomeUnknownException.class);
     assertThat(leader.haltedEntry().orElseThrow().toString())
         .contains("skipsUndecodable(" + index + ")");

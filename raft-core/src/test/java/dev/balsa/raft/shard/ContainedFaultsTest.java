@@ -3,7 +3,7 @@ package dev.balsa.raft.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.MemoryLogEngine;
+import dev.balsa.raft.memory.MemoryLogEngine;
 import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;

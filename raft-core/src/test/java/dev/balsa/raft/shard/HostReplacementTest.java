@@ -8,7 +8,7 @@ import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.backup.RestoreOptions;
-import dev.balsa.raft.diagnosis.Diagnosis;
+import dev.balsa.raft.diagnosis.status.Diagnosis;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.TestCluster;
@@ -161,7 +161,9 @@ class HostReplacementTest {
     hosts.crash(6);
     // Unlike a socket, this transport notices a crash only when it sends.
     for (long follower : List.of(2L, 3L)) {
-      var _ = RunningHost.of(hosts.running.get(follower)).unhealthyReplicas(Shards.CATALOG_GROUP, Set.of(6L));
+      var _ =
+          RunningHost.of(hosts.running.get(follower))
+              .unhealthyReplicas(Shards.CATALOG_GROUP, Set.of(6L));
     }
     kill(followerOrLeader);
     assertOn(1L, 2L, 3L);

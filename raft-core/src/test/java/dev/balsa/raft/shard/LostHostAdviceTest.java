@@ -3,9 +3,9 @@ package dev.balsa.raft.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.diagnosis.Diagnosis;
-import dev.balsa.raft.diagnosis.HostReport;
-import dev.balsa.raft.diagnosis.Step;
+import dev.balsa.raft.diagnosis.status.Diagnosis;
+import dev.balsa.raft.diagnosis.status.HostReport;
+import dev.balsa.raft.diagnosis.status.Step;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

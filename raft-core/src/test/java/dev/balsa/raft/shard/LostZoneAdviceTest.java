@@ -3,11 +3,11 @@ package dev.balsa.raft.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.diagnosis.Diagnosis;
-import dev.balsa.raft.diagnosis.Problem;
-import dev.balsa.raft.diagnosis.ProblemKind;
-import dev.balsa.raft.diagnosis.Step;
-import dev.balsa.raft.diagnosis.Step.Action;
+import dev.balsa.raft.diagnosis.status.Diagnosis;
+import dev.balsa.raft.diagnosis.status.Problem;
+import dev.balsa.raft.diagnosis.status.ProblemKind;
+import dev.balsa.raft.diagnosis.status.Step;
+import dev.balsa.raft.diagnosis.status.Step.Action;
 import dev.balsa.raft.node.TestCluster;
 import dev.balsa.raft.node.impl.RunningHost;
 import java.util.List;

@@ -3,9 +3,9 @@ package dev.balsa.raft.shard;
 
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.GroupImage;
-import dev.balsa.raft.contract.MemoryLogEngine;
-import dev.balsa.raft.contract.MemoryNetwork;
-import dev.balsa.raft.contract.MemoryTransport;
+import dev.balsa.raft.memory.MemoryLogEngine;
+import dev.balsa.raft.memory.MemoryNetwork;
+import dev.balsa.raft.memory.MemoryTransport;
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NanoClock;

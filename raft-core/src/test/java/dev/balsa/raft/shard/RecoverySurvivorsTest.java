@@ -3,8 +3,8 @@ package dev.balsa.raft.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.diagnosis.Problem;
-import dev.balsa.raft.diagnosis.ProblemKind;
+import dev.balsa.raft.diagnosis.status.Problem;
+import dev.balsa.raft.diagnosis.status.ProblemKind;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;

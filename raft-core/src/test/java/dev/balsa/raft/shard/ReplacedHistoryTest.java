@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
-import dev.balsa.raft.node.impl.RunningNode;
 import static dev.balsa.raft.shard.Hosts.SHARD;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,11 +8,11 @@ import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.backup.RestoreOptions;
-import dev.balsa.raft.diagnosis.Problem;
-import dev.balsa.raft.diagnosis.ProblemKind;
-import dev.balsa.raft.diagnosis.Step;
+import dev.balsa.raft.diagnosis.status.Problem;
+import dev.balsa.raft.diagnosis.status.ProblemKind;
+import dev.balsa.raft.diagnosis.status.Step;
 import dev.balsa.raft.model.Founding;
-import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningNode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -86,7 +85,14 @@ class ReplacedHistoryTest {
     hosts.run(5_000);
     assertThat(List.of(4L, 5L))
         .noneMatch(
-            id -> hosts.running.get(id).find(SHARD).map(node -> RunningNode.of(node).servingTerm()).orElse(0L) != 0);
+            id ->
+                hosts
+                        .running
+                        .get(id)
+                        .find(SHARD)
+                        .map(node -> RunningNode.of(node).servingTerm())
+                        .orElse(0L)
+                    != 0);
   }
 
   @Test

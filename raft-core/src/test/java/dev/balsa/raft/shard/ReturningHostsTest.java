@@ -5,7 +5,7 @@ import static dev.balsa.raft.shard.Hosts.SHARD;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.backup.GroupImage;
-import dev.balsa.raft.diagnosis.Diagnosis;
+import dev.balsa.raft.diagnosis.status.Diagnosis;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.RaftException;

@@ -9,9 +9,9 @@ import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.backup.RestoreOptions;
-import dev.balsa.raft.diagnosis.Diagnosis;
-import dev.balsa.raft.diagnosis.Problem;
-import dev.balsa.raft.diagnosis.ProblemKind;
+import dev.balsa.raft.diagnosis.status.Diagnosis;
+import dev.balsa.raft.diagnosis.status.Problem;
+import dev.balsa.raft.diagnosis.status.ProblemKind;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.CapturedLog;
@@ -547,7 +547,12 @@ class ShardCopyTest {
     var _ = isRestore ? hosts.on(2).restore(SHARD, backup, Set.of()) : copy(2, backup);
     hosts.runUntil(
         () ->
-            hosts.running.get(2L).find(shard).filter(node -> RunningNode.of(node).servingTerm() != 0).isPresent());
+            hosts
+                .running
+                .get(2L)
+                .find(shard)
+                .filter(node -> RunningNode.of(node).servingTerm() != 0)
+                .isPresent());
     try (GroupImage image =
         hosts.await(RunningNode.of(hosts.running.get(2L).find(shard).orElseThrow()).capture())) {
       assertThat(image.part().featureLevel()).isEqualTo(RaftHost.supportedFeatureLevel());

@@ -3,11 +3,11 @@ package dev.balsa.raft.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.diagnosis.Diagnosis;
-import dev.balsa.raft.diagnosis.HostReport;
-import dev.balsa.raft.diagnosis.Problem;
-import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.diagnosis.Readiness;
+import dev.balsa.raft.diagnosis.status.Diagnosis;
+import dev.balsa.raft.diagnosis.status.HostReport;
+import dev.balsa.raft.diagnosis.status.Problem;
+import dev.balsa.raft.diagnosis.status.ProblemKind;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.service.SessionLimits;

@@ -4,11 +4,11 @@ package dev.balsa.raft.shard;
 import static dev.balsa.raft.shard.Hosts.SHARD;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.diagnosis.Diagnosis;
-import dev.balsa.raft.diagnosis.HostReport;
-import dev.balsa.raft.diagnosis.Problem;
-import dev.balsa.raft.diagnosis.ProblemKind;
-import dev.balsa.raft.diagnosis.Step;
+import dev.balsa.raft.diagnosis.status.Diagnosis;
+import dev.balsa.raft.diagnosis.status.HostReport;
+import dev.balsa.raft.diagnosis.status.Problem;
+import dev.balsa.raft.diagnosis.status.ProblemKind;
+import dev.balsa.raft.diagnosis.status.Step;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
@@ -184,7 +184,8 @@ class SupersededReplicasTest {
     for (long id = 2; id <= 3; id++) {
       hosts.await(hosts.on(id).replaceReplica(SHARD));
       hosts.run(4_000);
-      assertThat(RunningNode.of(hosts.running.get(id).find(SHARD).orElseThrow()).problems()).isEmpty();
+      assertThat(RunningNode.of(hosts.running.get(id).find(SHARD).orElseThrow()).problems())
+          .isEmpty();
     }
   }
 

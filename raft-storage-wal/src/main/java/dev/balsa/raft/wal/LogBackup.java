@@ -1,39 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.wal;
 
-import dev.balsa.raft.model.Entry;
-import dev.balsa.raft.model.EntryType;
-import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.StateMachine;
+import dev.balsa.raft.wal.engine.CommandReplay;
+import dev.balsa.raft.wal.engine.LogExport;
+import dev.balsa.raft.wal.engine.PositionalInput;
 import dev.balsa.raft.wal.fs.FileSystem;
 import dev.balsa.raft.wal.fs.StorageFile;
-import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
-import java.util.zip.CheckedOutputStream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A file written by {@link OfflineRecovery#exportBackup}: each group's snapshot and the commands
- * after it. It has no votes or configurations, so no member can be started from it. Load it into a
- * state machine, and found a new cluster on that with {@code bootstrapFromState}.
+ * A file written by {@code wal export}: each group's snapshot and the commands after it. It has no
+ * votes or configurations, so no member can be started from it. Load it into a state machine, and
+ * found a new cluster on that with {@code bootstrapFromState}.
  *
  * <p><b>Threads.</b> Any.
  */
 @NullMarked
 public final class LogBackup {
-  /** "BALSALG1". */
-  private static final long MAGIC = 0x42414c53414c4731L;
 
   /** Where a group's snapshot and commands are in the file. */
   private record Section(long snapshotIndex, long snapshotAt, long commandsAt, long end) {}
@@ -55,7 +49,8 @@ public final class LogBackup {
   }
 
   private static boolean hasMagic(StorageFile file) throws IOException {
-    return file.size() >= Long.BYTES && PositionalInput.of(file, 0, Long.BYTES).readLong() == MAGIC;
+    return file.size() >= Long.BYTES
+        && PositionalInput.of(file, 0, Long.BYTES).readLong() == LogExport.MAGIC;
   }
 
   /**
@@ -67,7 +62,7 @@ public final class LogBackup {
     return open(FileSystem.real(), file);
   }
 
-  static LogBackup open(FileSystem files, Path path) throws IOException {
+  public static LogBackup open(FileSystem files, Path path) throws IOException {
     LogBackup backup = new LogBackup(files, path);
     try (StorageFile file = files.openForReading(path)) {
       long end = file.size() - Integer.BYTES;
@@ -177,75 +172,5 @@ public final class LogBackup {
             }
           }
         });
-  }
-
-  /** Writes under a temporary name, so that a file with the final name is always complete. */
-  static void write(OfflineLog log, Path path) throws IOException {
-    FileSystem files = log.config.fileSystem();
-    Path unfinished = path.resolveSibling(path.getFileName() + ".exporting");
-    if (files.exists(unfinished)) {
-      files.delete(unfinished);
-    }
-    StorageFile created = files.create(unfinished);
-    try (StorageFile file = created) {
-      CRC32C crc = new CRC32C();
-      DataOutputStream out =
-          new DataOutputStream(
-              new CheckedOutputStream(new BufferedOutputStream(streamTo(file), 1 << 16), crc));
-      out.writeLong(MAGIC);
-      for (OfflineGroup group : log.groups.values()) {
-        writeGroup(log, group, out);
-      }
-      out.writeInt((int) crc.getValue());
-      out.flush();
-      file.force();
-    } catch (IOException e) {
-      files.delete(unfinished);
-      throw e;
-    }
-    files.rename(unfinished, path);
-    files.syncDirectory(path.toAbsolutePath().resolve("..").normalize());
-  }
-
-  private static void writeGroup(OfflineLog log, OfflineGroup group, DataOutputStream out)
-      throws IOException {
-    out.writeLong(group.id());
-    out.writeLong(group.snapshot().index());
-    if (group.snapshot().index() == 0) {
-      out.writeLong(0);
-    } else {
-      try (SnapshotStore.Source snapshot = log.snapshotOf(group)) {
-        out.writeLong(snapshot.size());
-        PositionalInput.of(snapshot).transferTo(out);
-      }
-    }
-    group.forEach(
-        entries -> {
-          for (Entry entry : entries) {
-            if (entry.type() == EntryType.NORMAL) {
-              out.writeLong(entry.index());
-              out.writeInt(entry.data().length);
-              out.write(entry.data());
-            }
-          }
-        });
-    out.writeLong(0);
-  }
-
-  private static OutputStream streamTo(StorageFile file) {
-    return new OutputStream() {
-      private long position;
-
-      @Override
-      public void write(int b) throws IOException {
-        write(new byte[] {(byte) b}, 0, 1);
-      }
-
-      @Override
-      public void write(byte[] bytes, int offset, int length) throws IOException {
-        file.writeFully(ByteBuffer.wrap(bytes, offset, length), position);
-        position += length;
-      }
-    };
   }
 }

@@ -2,6 +2,7 @@
 package dev.balsa.raft.wal;
 
 import dev.balsa.raft.spi.InvalidOptionException;
+import dev.balsa.raft.wal.engine.Surroundings;
 import dev.balsa.raft.wal.format.SegmentHeader;
 import dev.balsa.raft.wal.fs.FileSystem;
 import java.nio.file.Path;
@@ -137,7 +138,7 @@ public final class WalConfig {
   }
 
   /** Sees that the sizes fit together, which only shows once all have been chosen. */
-  void requireConsistent() {
+  public void requireConsistent() {
     if (segmentBytes < 16 * sectorBytes || segmentBytes % sectorBytes != 0) {
       throw new InvalidOptionException(
           "segmentBytes",

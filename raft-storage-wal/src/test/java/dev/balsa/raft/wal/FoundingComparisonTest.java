@@ -15,6 +15,8 @@ import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.spi.GroupWrite;
 import dev.balsa.raft.spi.SnapshotStore;
+import dev.balsa.raft.wal.engine.LogComparison;
+import dev.balsa.raft.wal.engine.OfflineRecovery;
 import dev.balsa.raft.wal.sim.SimulatedFileSystem;
 import java.io.IOException;
 import java.nio.file.Path;

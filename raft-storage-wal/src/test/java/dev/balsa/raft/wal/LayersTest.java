@@ -39,7 +39,7 @@ class LayersTest {
         .consideringOnlyDependenciesInLayers()
         .ensureAllClassesAreContainedInArchitecture()
         .layer("wal")
-        .definedBy(ROOT)
+        .definedBy(ROOT, ROOT + ".engine")
         .layer("tool")
         .definedBy(ROOT + ".tool")
         .layer("recovery")
@@ -88,6 +88,8 @@ class LayersTest {
         .matching("dev.balsa.raft.(**)")
         .should()
         .beFreeOfCycles()
+        // The API makes its implementation.
+        .ignoreDependency(resideInAnyPackage(ROOT + ".engine"), resideInAnyPackage(ROOT))
         .ignoreDependency(INTERNAL, RELEASED)
         .check(CLASSES);
   }

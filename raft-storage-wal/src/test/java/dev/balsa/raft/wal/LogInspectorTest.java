@@ -4,6 +4,7 @@ package dev.balsa.raft.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.spi.GroupWrite;
+import dev.balsa.raft.wal.engine.LogInspector;
 import dev.balsa.raft.wal.inspect.LogReport;
 import dev.balsa.raft.wal.segment.Segment;
 import dev.balsa.raft.wal.sim.SimulatedFileSystem;

@@ -22,6 +22,7 @@ import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.SkipId;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
+import dev.balsa.raft.wal.engine.LogInspector;
 import dev.balsa.raft.wal.inspect.RepairForecast;
 import dev.balsa.raft.wal.sim.CrashMode;
 import dev.balsa.raft.wal.sim.SimulatedCrash;

@@ -11,6 +11,7 @@ import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.model.Persist;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.spi.GroupWrite;
+import dev.balsa.raft.wal.engine.LogInspector;
 import dev.balsa.raft.wal.format.BatchBuffer;
 import dev.balsa.raft.wal.format.BlockHeader;
 import dev.balsa.raft.wal.format.Checksums;

@@ -9,6 +9,7 @@ import dev.balsa.raft.contract.LogEngineContract;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.spi.LogEngine;
+import dev.balsa.raft.wal.engine.Surroundings;
 import dev.balsa.raft.wal.format.Damage;
 import dev.balsa.raft.wal.fs.FileSystem;
 import dev.balsa.raft.wal.fs.StorageFile;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.balsa.raft.contract.MemoryNetwork;
+import dev.balsa.raft.memory.MemoryNetwork;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeOptions;

@@ -15,6 +15,7 @@ import dev.balsa.raft.spi.GroupChange;
 import dev.balsa.raft.spi.GroupWrite;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.SnapshotStore;
+import dev.balsa.raft.wal.engine.LogInspector;
 import dev.balsa.raft.wal.inspect.LogReport;
 import dev.balsa.raft.wal.sim.CrashMode;
 import dev.balsa.raft.wal.sim.IoObserver;

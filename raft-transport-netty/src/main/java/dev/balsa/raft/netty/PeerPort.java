@@ -5,7 +5,7 @@ import dev.balsa.raft.netty.address.Address;
 import dev.balsa.raft.netty.address.NameResolver;
 import dev.balsa.raft.netty.support.ChannelTypes;
 import dev.balsa.raft.netty.support.LimitedLog;
-import dev.balsa.raft.spi.DataFiles;
+import dev.balsa.raft.util.DataFiles;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;

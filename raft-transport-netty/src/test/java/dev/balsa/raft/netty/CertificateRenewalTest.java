@@ -3,7 +3,7 @@ package dev.balsa.raft.netty;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.RecordingListener;
+import dev.balsa.raft.memory.RecordingListener;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.netty.tls.Certificates;
 import dev.balsa.raft.node.CapturedLog;

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.netty;
 
-import static dev.balsa.raft.contract.RecordingListener.await;
+import static dev.balsa.raft.memory.RecordingListener.await;
 import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
 import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.contract.RecordingListener;
+import dev.balsa.raft.memory.RecordingListener;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.netty.address.NameResolver;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.spi.LogIdentity;
-import dev.balsa.raft.spi.dns.HostNames;
+import dev.balsa.raft.util.HostNames;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoEventLoop;
 import io.netty.channel.MultiThreadIoEventLoopGroup;

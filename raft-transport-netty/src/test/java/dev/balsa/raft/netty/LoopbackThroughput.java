@@ -3,7 +3,7 @@ package dev.balsa.raft.netty;
 
 import static dev.balsa.raft.waiting.Waits.await;
 
-import dev.balsa.raft.contract.RecordingListener;
+import dev.balsa.raft.memory.RecordingListener;
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.AppendEntriesResponse;
 import dev.balsa.raft.message.Message;

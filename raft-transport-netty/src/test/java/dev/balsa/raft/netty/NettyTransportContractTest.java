@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.netty;
 
-import static dev.balsa.raft.contract.RecordingListener.await;
+import static dev.balsa.raft.memory.RecordingListener.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.RecordingListener;
 import dev.balsa.raft.contract.TcpTransportContract;
+import dev.balsa.raft.memory.RecordingListener;
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.Propose;
 import dev.balsa.raft.message.Route;

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.netty;
 
-import static dev.balsa.raft.contract.RecordingListener.await;
+import static dev.balsa.raft.memory.RecordingListener.await;
 import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
 import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.contract.MemorySnapshot;
-import dev.balsa.raft.contract.RecordingListener;
+import dev.balsa.raft.memory.MemorySnapshot;
+import dev.balsa.raft.memory.RecordingListener;
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.HostHeartbeat;
@@ -31,8 +31,8 @@ import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import dev.balsa.raft.spi.Transport.RefusedHandshake;
 import dev.balsa.raft.spi.Transport.SnapshotRequest;
-import dev.balsa.raft.spi.dns.HostNames;
 import dev.balsa.raft.testkit.Loopback;
+import dev.balsa.raft.util.HostNames;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;

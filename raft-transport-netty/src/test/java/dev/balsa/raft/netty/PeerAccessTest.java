@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.netty;
 
-import static dev.balsa.raft.contract.RecordingListener.await;
+import static dev.balsa.raft.memory.RecordingListener.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.contract.MemorySnapshot;
-import dev.balsa.raft.contract.RecordingListener;
+import dev.balsa.raft.memory.MemorySnapshot;
+import dev.balsa.raft.memory.RecordingListener;
 import dev.balsa.raft.message.Route;
 import dev.balsa.raft.message.TimeoutNow;
 import dev.balsa.raft.model.MemberId;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.netty.proto.Wire;
-import dev.balsa.raft.spi.DataFiles;
+import dev.balsa.raft.util.DataFiles;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.netty;
 
-import static dev.balsa.raft.contract.RecordingListener.await;
+import static dev.balsa.raft.memory.RecordingListener.await;
 import static dev.balsa.raft.waiting.GroupWaits.awaitSettled;
 import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.MemoryLogEngine;
-import dev.balsa.raft.contract.MemorySnapshot;
-import dev.balsa.raft.contract.RecordingListener;
+import dev.balsa.raft.memory.MemoryLogEngine;
+import dev.balsa.raft.memory.MemorySnapshot;
+import dev.balsa.raft.memory.RecordingListener;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;

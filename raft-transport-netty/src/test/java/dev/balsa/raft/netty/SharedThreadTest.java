@@ -3,7 +3,7 @@ package dev.balsa.raft.netty;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.MemoryLogEngine;
+import dev.balsa.raft.memory.MemoryLogEngine;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.node.Members;

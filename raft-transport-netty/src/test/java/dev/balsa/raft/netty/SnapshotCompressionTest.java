@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.netty;
 
-import static dev.balsa.raft.contract.RecordingListener.await;
+import static dev.balsa.raft.memory.RecordingListener.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.MemorySnapshot;
-import dev.balsa.raft.contract.RecordingListener;
+import dev.balsa.raft.memory.MemorySnapshot;
+import dev.balsa.raft.memory.RecordingListener;
 import dev.balsa.raft.message.MalformedMessageException;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.netty.flow.SendWindow;

@@ -3,8 +3,8 @@ package dev.balsa.raft.netty;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.MemorySnapshot;
-import dev.balsa.raft.contract.RecordingListener;
+import dev.balsa.raft.memory.MemorySnapshot;
+import dev.balsa.raft.memory.RecordingListener;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.netty.proto.Wire;

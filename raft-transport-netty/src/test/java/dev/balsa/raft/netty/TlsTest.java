@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.netty;
 
-import static dev.balsa.raft.contract.RecordingListener.await;
+import static dev.balsa.raft.memory.RecordingListener.await;
 import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.contract.RecordingListener;
-import dev.balsa.raft.contract.RecordingListener.Refused;
+import dev.balsa.raft.memory.RecordingListener;
+import dev.balsa.raft.memory.RecordingListener.Refused;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.netty.address.Address;
 import dev.balsa.raft.netty.address.CertificateHosts;

@@ -3,8 +3,8 @@ package dev.balsa.raft.netty;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.Preemption;
-import dev.balsa.raft.contract.RecordingListener;
+import dev.balsa.raft.memory.Preemption;
+import dev.balsa.raft.memory.RecordingListener;
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Route;

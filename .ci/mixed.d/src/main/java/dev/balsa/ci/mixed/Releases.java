@@ -79,10 +79,6 @@ public final class Releases {
     if (start == null || start.boot() != machine.boot()) {
       // A fork takes no number from the machine's generator, so the rest of the seed is unchanged.
       boolean drawsOld = machine.chance().fork("release", machine.boot()).oneIn(2);
-      // The working tree takes the release's torn write for corruption, which can need an operator.
-      if (MODE.equals("mixed") && start != null && start.isOld()) {
-        drawsOld |= machine.wasTornIn(start.boot());
-      }
       start = new Start(machine.boot(), MODE.equals("mixed") ? drawsOld : MODE.equals("old"));
       latestStarts.put(machine, start);
       (start.isOld() ? OLD : NEW).starts++;

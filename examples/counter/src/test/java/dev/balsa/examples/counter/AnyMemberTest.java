@@ -58,7 +58,8 @@ class AnyMemberTest {
       Indexed<Long> write = leader.proposeIndexed(Counter.add(5)).get();
       long value = follower.readAtLeast(write.index(), counter::value).get();
       assertThat(value).isEqualTo(6).isEqualTo(write.result());
-      assertThat(follower.status().membership().clientAddress(follower.status().leader())).contains("https://one.example");
+      assertThat(follower.status().membership().clientAddress(follower.status().leader()))
+          .contains("https://one.example");
 
       Membership current = follower.status().membership();
       MembershipChange change =

@@ -16,9 +16,9 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.impl.RunningHost;
 import dev.balsa.raft.testkit.Directories;
 import dev.balsa.raft.testkit.FreePorts;
-import dev.balsa.raft.wal.OfflineRecovery;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
+import dev.balsa.raft.wal.engine.OfflineRecovery;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -205,7 +205,10 @@ class FencingTest {
 
     Server[] servers = {start(1), start(2), start(3)};
     assertServes(servers);
-    await(() -> RunningHost.of(servers[0].host).isReachable(3) && RunningHost.of(servers[1].host).isReachable(3));
+    await(
+        () ->
+            RunningHost.of(servers[0].host).isReachable(3)
+                && RunningHost.of(servers[1].host).isReachable(3));
     RaftHost copy = start(3, "rehearsal", elsewhere).host;
     await(() -> copy.terminated().isDone());
     assertServes(servers);

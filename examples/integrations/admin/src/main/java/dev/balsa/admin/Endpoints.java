@@ -2,8 +2,8 @@
 package dev.balsa.admin;
 
 import dev.balsa.raft.netty.tls.Certificates;
-import dev.balsa.raft.spi.dns.HostNames;
 import dev.balsa.raft.tls.pem.UnderscoreHostCheck;
+import dev.balsa.raft.util.HostNames;
 import dev.balsa.remote.proto.AdminGrpc;
 import dev.balsa.remote.proto.AdminGrpc.AdminFutureStub;
 import dev.balsa.remote.proto.BackupsGrpc;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.admin;
 
-import dev.balsa.raft.diagnosis.Problem;
+import dev.balsa.raft.diagnosis.status.Problem;
 import dev.balsa.raft.release.ReleaseId;
 import dev.balsa.remote.proto.GroupReport;
 import dev.balsa.remote.proto.HostReport;

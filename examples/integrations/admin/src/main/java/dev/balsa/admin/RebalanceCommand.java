@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.admin;
 
-import dev.balsa.raft.diagnosis.Step;
+import dev.balsa.raft.diagnosis.status.Step;
 import dev.balsa.raft.placement.Rebalancer;
 import dev.balsa.raft.placement.Rebalancer.Move;
 import dev.balsa.raft.placement.Zones;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.admin;
 
-import dev.balsa.raft.diagnosis.Problem;
-import dev.balsa.raft.diagnosis.ProblemKind;
-import dev.balsa.raft.diagnosis.Step;
+import dev.balsa.raft.diagnosis.status.Problem;
+import dev.balsa.raft.diagnosis.status.ProblemKind;
+import dev.balsa.raft.diagnosis.status.Step;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;

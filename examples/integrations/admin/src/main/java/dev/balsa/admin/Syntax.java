@@ -2,7 +2,7 @@
 package dev.balsa.admin;
 
 import dev.balsa.raft.shard.Shards;
-import dev.balsa.raft.spi.Quantities;
+import dev.balsa.raft.util.Quantities;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;

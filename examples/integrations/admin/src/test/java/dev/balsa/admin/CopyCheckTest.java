@@ -3,7 +3,7 @@ package dev.balsa.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.MemoryNetwork;
+import dev.balsa.raft.memory.MemoryNetwork;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.testkit.Directories;
 import dev.balsa.raft.wal.Wal;

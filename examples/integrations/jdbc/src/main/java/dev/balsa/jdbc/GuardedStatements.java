@@ -30,8 +30,7 @@ final class GuardedStatements {
 
   /** {@code growing} is the directory of a WAL that grows while these statements run, if any. */
   GuardedStatements(Dialect database, Sql sql, @Nullable File growing) throws SQLException {
-    interrupter =
-        database.interrupter(sql, growing);
+    interrupter = database.interrupter(sql, growing);
   }
 
   boolean isIdle() {

@@ -34,8 +34,7 @@ record MigrationTrial(Dialect database, SchemaMistakes mistakes, Sql original, P
     if (placeholder != null) {
       return placeholder;
     }
-    try (Sql copy =
-            database.emptyCopy(original, scratch());
+    try (Sql copy = database.emptyCopy(original, scratch());
         SqlMigration trial = SqlMigration.trial(database, copy)) {
       try {
         Set<String> unwritable = unwritableTables(copy).keySet();

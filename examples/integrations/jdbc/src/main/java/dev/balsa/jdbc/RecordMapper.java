@@ -81,7 +81,8 @@ public final class RecordMapper<T> implements RowMapper<T> {
    *
    * @param version the application version; a component of a later one may lack its column
    */
-  public RowMapper<T> forColumns(ResultSetMetaData result, IntSupplier version) throws SQLException {
+  public RowMapper<T> forColumns(ResultSetMetaData result, IntSupplier version)
+      throws SQLException {
     List<String> labels = new ArrayList<>();
     for (int column = 1; column <= result.getColumnCount(); column++) {
       labels.add(result.getColumnLabel(column));

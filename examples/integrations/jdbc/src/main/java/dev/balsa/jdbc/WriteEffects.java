@@ -63,8 +63,7 @@ final class WriteEffects {
   }
 
   /** Runs a write that the journal records with these values. */
-  <T> T watch(
-      ParsedStatement statement, @Nullable Object[] values, GuardedStatements.Work<T> write)
+  <T> T watch(ParsedStatement statement, @Nullable Object[] values, GuardedStatements.Work<T> write)
       throws SQLException {
     // Beside RETURNING, a row mapper can run other statements.
     boolean isProvable =

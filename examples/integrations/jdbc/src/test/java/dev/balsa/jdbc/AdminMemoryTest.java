@@ -4,7 +4,6 @@ package dev.balsa.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.balsa.raft.query.AdminSql;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -134,8 +134,7 @@ class AdminStatementTest {
   void sortsLargeRowsInLittleMemory() {
     long before = ProcessCounters.nativeBytes();
     String rows = "SELECT zeroblob(3000000 + i) b FROM n ORDER BY -i";
-    var answer =
-        group.report(m -> new AdminSqlSource(m).report(count(100) + rows, 1, 999));
+    var answer = group.report(m -> new AdminSqlSource(m).report(count(100) + rows, 1, 999));
     long peak = before;
     while (!answer.isDone()) {
       peak = Math.max(peak, ProcessCounters.nativeBytes());
@@ -163,8 +162,9 @@ class AdminStatementTest {
   @Test
   void logsNoLiteral() {
     String text = "SELECT t.\"a\", 'x''y', x'0f', 1.5e3, \"zoe\" /* pin */ FROM \"t\" LIMIT 0x7";
-    assertThat(new AdminSqlSource(new Scripted(SqlDatabase.sqlite(), List.of())).withoutLiterals(text))
-.isEqualTo("SELECT t.\"a\", ?, ?, ?, ? FROM \"t\" LIMIT ?");
+    assertThat(
+            new AdminSqlSource(new Scripted(SqlDatabase.sqlite(), List.of())).withoutLiterals(text))
+        .isEqualTo("SELECT t.\"a\", ?, ?, ?, ? FROM \"t\" LIMIT ?");
   }
 
   @Test

@@ -16,7 +16,7 @@ import dev.balsa.raft.service.rewind.OfflineReplay;
 import dev.balsa.raft.shard.ManualShards;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.simulator.kit.TestMachine;
-import dev.balsa.raft.wal.LogInspector;
+import dev.balsa.raft.wal.engine.LogInspector;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

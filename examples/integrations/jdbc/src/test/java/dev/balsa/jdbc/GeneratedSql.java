@@ -87,7 +87,7 @@ record GeneratedSql(SqlDatabase database, Random random, boolean hasFullText) {
                 "ALTER TABLE users ADD COLUMN seen TIMESTAMP",
                 "CREATE TABLE orders (id INTEGER PRIMARY KEY, seller INT REFERENCES users (id), buyer INT REFERENCES users (id) ON DELETE CASCADE, amount INT CHECK (amount > 0))",
                 "CREATE TABLE notes (body VARCHAR(40), amount DOUBLE PRECISION, made TIMESTAMP DEFAULT CURRENT_TIMESTAMP)"));
-    if (!database..dialectisH2()) {
+    if (!database.dialect.isH2()) {
       steps.addAll(
           List.of(
               "CREATE TABLE tags (name TEXT PRIMARY KEY DESC, owner INT REFERENCES users DEFERRABLE INITIALLY DEFERRED) WITHOUT ROWID",
@@ -119,9 +119,9 @@ record GeneratedSql(SqlDatabase database, Random random, boolean hasFullText) {
   private Replica.Body statement() {
     String template =
         pick(
-            random.nextBoolean() || (database..dialectisH2() && random.nextBoolean())
+            random.nextBoolean() || (database.dialect.isH2() && random.nextBoolean())
                 ? COMMON
-                : database..dialectisH2() ? H2 : SQLITE);
+                : database.dialect.isH2() ? H2 : SQLITE);
     List<Object> parameters = new ArrayList<>();
     for (int i = 0; i < template.length(); i++) {
       switch (template.charAt(i)) {

@@ -350,7 +350,8 @@ class MigrationTest {
       new Schema(database.dialect, STEPS).runFrom(0, sql);
       sql.execute("INSERT INTO users VALUES (1, 'no JSON', NULL)");
       GroupSettings levelFour = new GroupSettings(true, true, List.of(), 4);
-      try (SqlMigration migration = new SqlMigration(database.dialect, sql, SqlClock.LOCAL, levelFour)) {
+      try (SqlMigration migration =
+          new SqlMigration(database.dialect, sql, SqlClock.LOCAL, levelFour)) {
         migration.run(List.of(Migration.sql(2, "ALTER TABLE users ADD kind AS (email ->> 'a')")));
       }
       assertThatThrownBy(() -> sql.strings("SELECT kind FROM users"))

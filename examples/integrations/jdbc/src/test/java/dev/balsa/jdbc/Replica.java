@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
-import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.digest.Sha256;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.Timed;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.spi.MachineContext;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -4,8 +4,8 @@ package dev.balsa.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.contract.ManualCluster;
-import dev.balsa.raft.diagnosis.Diagnosis;
-import dev.balsa.raft.diagnosis.HostReport;
+import dev.balsa.raft.diagnosis.status.Diagnosis;
+import dev.balsa.raft.diagnosis.status.HostReport;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.StateCheck;
 import dev.balsa.raft.node.StateCheck.Verdict;

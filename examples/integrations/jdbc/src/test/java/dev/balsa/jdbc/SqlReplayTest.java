@@ -3,8 +3,8 @@ package dev.balsa.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.MemoryLogEngine;
-import dev.balsa.raft.contract.MemoryNetwork;
+import dev.balsa.raft.memory.MemoryLogEngine;
+import dev.balsa.raft.memory.MemoryNetwork;
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;

@@ -136,7 +136,8 @@ class SqliteFilesTest {
     assertThat(vacuumMode(fileOf(name))).isZero();
     SqlDatabase sqlite = SqlDatabase.sqlite();
     return Replica.hash(
-        new SqliteState(sqlite, sqlite.dialect.connect(fileOf(name)), false, TableHashes.OFF));
+        new SqliteState(
+            sqlite.dialect, sqlite.dialect.connect(fileOf(name)), false, TableHashes.OFF));
   }
 
   @Test

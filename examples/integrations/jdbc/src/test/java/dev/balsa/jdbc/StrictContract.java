@@ -114,7 +114,8 @@ abstract class StrictContract {
         Map.of(
             "INSERT INTO c (a, b) VALUES (1, 1)", "one_a: duplicate key in c.a",
             "INSERT INTO c (f, b) VALUES (1, 1)", "one_f: duplicate key in c.f",
-            "INSERT INTO c (a) VALUES (2)", database.dialect.isH2() ? "b: NULL in b" : "c.b: NULL in c.b",
+            "INSERT INTO c (a) VALUES (2)",
+                database.dialect.isH2() ? "b: NULL in b" : "c.b: NULL in c.b",
             "UPDATE c SET d = 0", "d > 0: a CHECK constraint is false",
             "UPDATE c SET e = 5", "small_e: a CHECK constraint is false",
             "UPDATE c SET p = 2", "to_p: foreign key c.p to p",
@@ -236,7 +237,8 @@ abstract class StrictContract {
   @Test
   void thePresetRefusesTheClockInTheSchemaOfAMachineWithoutTime() {
     Schema schema =
-        new Schema(database.dialect, List.of("CREATE TABLE c (made TIMESTAMP DEFAULT CURRENT_TIMESTAMP)"));
+        new Schema(
+            database.dialect, List.of("CREATE TABLE c (made TIMESTAMP DEFAULT CURRENT_TIMESTAMP)"));
     assertThatThrownBy(() -> new StepRules(schema, false).check(0, true))
         .hasMessageContaining("implement Timed");
   }

@@ -13,7 +13,7 @@ import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.backup.UndoOptions;
 import dev.balsa.raft.backup.UndoResult;
 import dev.balsa.raft.service.rewind.OfflineReplay;
-import dev.balsa.raft.wal.LogInspector;
+import dev.balsa.raft.wal.engine.LogInspector;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;

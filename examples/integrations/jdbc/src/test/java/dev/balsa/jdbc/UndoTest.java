@@ -17,7 +17,7 @@ import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.service.rewind.OfflineReplay;
 import dev.balsa.raft.spi.MachineContext;
 import dev.balsa.raft.testkit.Directories;
-import dev.balsa.raft.wal.LogInspector;
+import dev.balsa.raft.wal.engine.LogInspector;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -64,7 +64,12 @@ final class GroupMeters extends TaggedMeters {
     meters.gauge(
         "group_diverged",
         "1 if a state check has found that the replicas differ",
-        view(id, node -> node.oddMembers().isEmpty() && RunningNode.of(node).undecidedMembers().isEmpty() ? 0 : 1));
+        view(
+            id,
+            node ->
+                node.oddMembers().isEmpty() && RunningNode.of(node).undecidedMembers().isEmpty()
+                    ? 0
+                    : 1));
     meters.gauge(
         "group_odd_member",
         "Id of a member whose replica differs from the majority, or 0",

@@ -422,7 +422,8 @@ class TracedCallsTest {
       // It dies between the commit and the answer.
       machines.get(leader).onApply =
           () -> {
-            RunningHost.of(dying.group().node().host()).abort(new IllegalStateException("killed"), Runnable::run);
+            RunningHost.of(dying.group().node().host())
+                .abort(new IllegalStateException("killed"), Runnable::run);
             released.join();
           };
       SpanData call = traced(() -> client.execute(new Add(1)));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
-import dev.balsa.raft.spi.dns.HostNames;
+import dev.balsa.raft.util.HostNames;
 import dev.balsa.remote.common.Wire;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;

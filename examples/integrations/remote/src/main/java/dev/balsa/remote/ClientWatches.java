@@ -2,7 +2,7 @@
 package dev.balsa.remote;
 
 import dev.balsa.raft.node.RefusedException;
-import dev.balsa.raft.spi.ExponentialBackoff;
+import dev.balsa.raft.util.ExponentialBackoff;
 import dev.balsa.remote.common.Failures;
 import dev.balsa.remote.proto.Failure;
 import dev.balsa.remote.proto.Response;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
-import dev.balsa.raft.spi.ExponentialBackoff;
+import dev.balsa.raft.util.ExponentialBackoff;
 import dev.balsa.remote.common.Failures;
 import dev.balsa.remote.common.Wire;
 import dev.balsa.remote.proto.DataGrpc;

@@ -2,7 +2,7 @@
 package dev.balsa.remote;
 
 import dev.balsa.raft.node.RaftException;
-import dev.balsa.raft.spi.ExponentialBackoff;
+import dev.balsa.raft.util.ExponentialBackoff;
 import dev.balsa.remote.common.Failures;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;

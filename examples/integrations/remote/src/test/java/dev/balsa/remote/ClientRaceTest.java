@@ -5,7 +5,7 @@ import static dev.balsa.raft.waiting.Waits.DEADLINE;
 import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.Preemption;
+import dev.balsa.raft.memory.Preemption;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.remote.common.Wire;
 import dev.balsa.remote.proto.Response;

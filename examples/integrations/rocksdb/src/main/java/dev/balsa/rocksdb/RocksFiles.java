@@ -2,7 +2,7 @@
 package dev.balsa.rocksdb;
 
 import dev.balsa.raft.spi.CorruptDataException;
-import dev.balsa.raft.spi.DataFiles;
+import dev.balsa.raft.util.DataFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;

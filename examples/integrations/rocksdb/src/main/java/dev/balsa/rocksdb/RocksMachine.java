@@ -50,8 +50,8 @@ import org.slf4j.LoggerFactory;
  * those of the subclass. A command that throws {@code RejectedException.of} leaves none of its
  * writes. A storage error fails the batch, even if {@code apply} catches it.
  *
- * <p>RocksDB cannot open a path with a character beyond U+FFFF, such as an emoji. The start
- * is then refused.
+ * <p>RocksDB cannot open a path with a character beyond U+FFFF, such as an emoji. The start is then
+ * refused.
  *
  * <p><b>Threads.</b> One call at a time. Read through {@code RaftNode.read} and its variants.
  *

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.rocksdb;
 
-import dev.balsa.raft.spi.DataFiles;
-import dev.balsa.raft.spi.TemporaryDirectory;
+import dev.balsa.raft.util.DataFiles;
+import dev.balsa.raft.util.TemporaryDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.NullMarked;
@@ -21,12 +21,13 @@ final class RocksNative {
   /** By itself RocksDB unpacks the library to /tmp, and leaves it there after a kill. */
   static synchronized void load(@Nullable Path dataDirectory) throws IOException {
     if (!isLoaded && System.getenv("ROCKSDB_SHAREDLIB_DIR") == null && !DataFiles.isWindows()) {
-      try (TemporaryDirectory unpacked =
-          TemporaryDirectory.create(dataDirectory)) {
+      try (TemporaryDirectory unpacked = TemporaryDirectory.create(dataDirectory)) {
         NativeLibraryLoader.getInstance().loadLibrary(unpacked.path().toString());
       } catch (UnsatisfiedLinkError e) {
         throw new IOException(
-            "cannot load RocksDB's native library (%s); if that directory is mounted with noexec, set java.io.tmpdir to one that is not".formatted(e.getMessage()), e);
+            "cannot load RocksDB's native library (%s); if that directory is mounted with noexec, set java.io.tmpdir to one that is not"
+                .formatted(e.getMessage()),
+            e);
       }
     }
     RocksDB.loadLibrary();

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.rocksdb;
 
-import dev.balsa.raft.service.control.TypedControl;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.balsa.raft.model.MemberId;
@@ -9,6 +8,7 @@ import dev.balsa.raft.node.machine.Transactions;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.RejectedException;
+import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.spi.MachineContext;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.ByteArrayOutputStream;

@@ -3,9 +3,9 @@ package dev.balsa.server;
 
 import dev.balsa.raft.node.BalsaRelease;
 import dev.balsa.raft.node.PeerRefusalException;
+import dev.balsa.raft.node.machine.UnsupportedVersionException;
 import dev.balsa.raft.release.WrongBuildException;
 import dev.balsa.raft.service.control.TypedControl;
-import dev.balsa.raft.spi.UnsupportedVersionException;
 import dev.balsa.server.settings.Setting;
 import dev.balsa.server.settings.SettingException;
 import java.io.IOException;

@@ -9,11 +9,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.backup.BackupWriter;
-import dev.balsa.raft.diagnosis.Diagnosis;
-import dev.balsa.raft.diagnosis.HostReport;
-import dev.balsa.raft.diagnosis.Problem;
-import dev.balsa.raft.diagnosis.ProblemKind;
-import dev.balsa.raft.diagnosis.Step;
+import dev.balsa.raft.diagnosis.status.Diagnosis;
+import dev.balsa.raft.diagnosis.status.HostReport;
+import dev.balsa.raft.diagnosis.status.Problem;
+import dev.balsa.raft.diagnosis.status.ProblemKind;
+import dev.balsa.raft.diagnosis.status.Step;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.netty.NettyTransport;

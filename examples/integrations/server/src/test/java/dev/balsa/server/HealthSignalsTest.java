@@ -6,9 +6,9 @@ import static dev.balsa.raft.waiting.Waits.await;
 import static dev.balsa.raft.waiting.Waits.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.diagnosis.Diagnosis;
-import dev.balsa.raft.diagnosis.HostReport;
-import dev.balsa.raft.diagnosis.ProblemKind;
+import dev.balsa.raft.diagnosis.status.Diagnosis;
+import dev.balsa.raft.diagnosis.status.HostReport;
+import dev.balsa.raft.diagnosis.status.ProblemKind;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.ReplicaCondition.Limit;

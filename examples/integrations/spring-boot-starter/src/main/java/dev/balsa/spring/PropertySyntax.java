@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.spring;
 
-import dev.balsa.raft.spi.Quantities;
+import dev.balsa.raft.util.Quantities;
 import dev.balsa.server.settings.SettingException;
 import dev.balsa.server.settings.Syntax;
 import java.time.Duration;

@@ -4,7 +4,7 @@ package dev.balsa.examples.kv;
 import com.sun.jna.Native;
 import com.sun.jna.NativeLibrary;
 import com.sun.jna.NativeLong;
-import dev.balsa.raft.spi.TemporaryDirectory;
+import dev.balsa.raft.util.TemporaryDirectory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -61,8 +61,7 @@ final class SystemdNotifier {
   /** By itself JNA needs a home or temporary directory that is writable and not noexec. */
   private static synchronized void loadJna(Path dataDirectory) throws IOException {
     if (System.getProperty(JNA_DIRECTORY) == null) {
-      try (TemporaryDirectory unpacked =
-          TemporaryDirectory.create(dataDirectory)) {
+      try (TemporaryDirectory unpacked = TemporaryDirectory.create(dataDirectory)) {
         System.setProperty(JNA_DIRECTORY, unpacked.path().toString());
         var _ = NativeLibrary.getProcess();
       } finally {

@@ -4,6 +4,8 @@ package dev.balsa.raft.checker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.checker.model.KeyValue;
+import dev.balsa.raft.checker.support.FailurePicture;
+import dev.balsa.raft.checker.support.Recorder;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Files;

@@ -4,6 +4,8 @@ package dev.balsa.raft.checker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.checker.model.Register;
+import dev.balsa.raft.checker.support.LogReplay;
+import dev.balsa.raft.checker.support.Recorder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;

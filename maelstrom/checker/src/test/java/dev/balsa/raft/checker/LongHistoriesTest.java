@@ -6,6 +6,7 @@ import static dev.balsa.raft.checker.txn.MicroOperation.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
+import dev.balsa.raft.checker.support.Recorder;
 import dev.balsa.raft.checker.txn.Anomalies;
 import dev.balsa.raft.checker.txn.Anomaly;
 import dev.balsa.raft.checker.txn.Precedence;

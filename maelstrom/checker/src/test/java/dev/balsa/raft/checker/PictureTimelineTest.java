@@ -4,8 +4,10 @@ package dev.balsa.raft.checker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.checker.FailurePicture.Span;
-import dev.balsa.raft.checker.FailurePicture.Span.Kind;
+import dev.balsa.raft.checker.support.FailurePicture;
+import dev.balsa.raft.checker.support.FailurePicture.Span;
+import dev.balsa.raft.checker.support.FailurePicture.Span.Kind;
+import dev.balsa.raft.checker.support.Recorder;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.checker;
 
+import dev.balsa.raft.checker.support.Recorder;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.checker.model.ListAppend;
 import dev.balsa.raft.checker.model.Register;
+import dev.balsa.raft.checker.support.FailurePicture;
+import dev.balsa.raft.checker.support.Recorder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

@@ -3,7 +3,9 @@ package dev.balsa.compatibility.consumer;
 
 import java.util.Arrays;
 
-/** Calls a method that one release exports and another does not, for a program that runs on both. */
+/**
+ * Calls a method that one release exports and another does not, for a program that runs on both.
+ */
 public final class Unexported {
   private Unexported() {}
 

@@ -2,9 +2,9 @@
 package dev.balsa.compatibility.disks;
 
 import dev.balsa.examples.kv.e2e.Shell;
-import dev.balsa.raft.diagnosis.Diagnosis;
-import dev.balsa.raft.diagnosis.HostReport;
-import dev.balsa.raft.diagnosis.Problem;
+import dev.balsa.raft.diagnosis.status.Diagnosis;
+import dev.balsa.raft.diagnosis.status.HostReport;
+import dev.balsa.raft.diagnosis.status.Problem;
 import dev.balsa.raft.service.TypedGroup;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.testkit.FreePorts;

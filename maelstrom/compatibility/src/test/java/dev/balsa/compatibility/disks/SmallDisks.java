@@ -4,10 +4,10 @@ package dev.balsa.compatibility.disks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.backup.BackupWriter;
-import dev.balsa.raft.diagnosis.Diagnosis;
-import dev.balsa.raft.diagnosis.HostReport;
-import dev.balsa.raft.diagnosis.Problem;
-import dev.balsa.raft.diagnosis.ProblemKind;
+import dev.balsa.raft.diagnosis.status.Diagnosis;
+import dev.balsa.raft.diagnosis.status.HostReport;
+import dev.balsa.raft.diagnosis.status.Problem;
+import dev.balsa.raft.diagnosis.status.ProblemKind;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.waiting.Waits;
 import java.io.IOException;

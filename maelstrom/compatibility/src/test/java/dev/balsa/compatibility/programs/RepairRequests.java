@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.compatibility.programs;
 
-import dev.balsa.raft.diagnosis.HostReport;
+import dev.balsa.raft.diagnosis.status.HostReport;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.Members;

@@ -4,7 +4,7 @@ package dev.balsa.raft.harness;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.balsa.raft.checker.History;
 import dev.balsa.raft.checker.Outcome;
-import dev.balsa.raft.checker.Recorder;
+import dev.balsa.raft.checker.support.Recorder;
 import dev.balsa.raft.harness.json.Json;
 import dev.balsa.raft.harness.nemesis.Nemesis;
 import dev.balsa.raft.harness.plan.Plan;

@@ -2,7 +2,7 @@
 package dev.balsa.raft.harness;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.balsa.raft.checker.Recorder;
+import dev.balsa.raft.checker.support.Recorder;
 import dev.balsa.raft.harness.plan.Plan;
 import dev.balsa.raft.harness.process.Client;
 import dev.balsa.raft.harness.process.Diagnostics;

@@ -16,7 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** Reads messages from the standard input, a line each, until it ends. */
-public final class Main {
+final class Main {
   private Main() {}
 
   /**

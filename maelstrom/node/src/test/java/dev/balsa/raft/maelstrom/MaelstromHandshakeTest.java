@@ -3,10 +3,10 @@ package dev.balsa.raft.maelstrom;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.RecordingListener;
 import dev.balsa.raft.maelstrom.wire.Envelope;
 import dev.balsa.raft.maelstrom.wire.Json;
 import dev.balsa.raft.maelstrom.wire.Lines;
+import dev.balsa.raft.memory.RecordingListener;
 import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.MessageType;

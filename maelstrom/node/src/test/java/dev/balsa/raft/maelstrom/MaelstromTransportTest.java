@@ -5,10 +5,10 @@ import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
 import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.MemorySnapshot;
 import dev.balsa.raft.maelstrom.wire.Envelope;
 import dev.balsa.raft.maelstrom.wire.Lines;
 import dev.balsa.raft.maelstrom.wire.MalformedLineException;
+import dev.balsa.raft.memory.MemorySnapshot;
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.ProposeResponse;

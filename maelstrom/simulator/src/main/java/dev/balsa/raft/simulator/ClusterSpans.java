@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator;
 
-import dev.balsa.raft.checker.FailurePicture.Span;
-import dev.balsa.raft.checker.FailurePicture.Span.Kind;
+import dev.balsa.raft.checker.support.FailurePicture.Span;
+import dev.balsa.raft.checker.support.FailurePicture.Span.Kind;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.simulator.check.NodeView;
 import dev.balsa.raft.simulator.network.SimulatedNetwork;

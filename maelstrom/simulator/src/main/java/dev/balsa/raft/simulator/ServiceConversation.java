@@ -2,13 +2,13 @@
 package dev.balsa.raft.simulator;
 
 import dev.balsa.raft.checker.Budget;
-import dev.balsa.raft.checker.FailurePicture;
 import dev.balsa.raft.checker.History;
 import dev.balsa.raft.checker.Linearizability;
-import dev.balsa.raft.checker.LogReplay;
 import dev.balsa.raft.checker.Model;
 import dev.balsa.raft.checker.Operation;
-import dev.balsa.raft.checker.Recorder;
+import dev.balsa.raft.checker.support.FailurePicture;
+import dev.balsa.raft.checker.support.LogReplay;
+import dev.balsa.raft.checker.support.Recorder;
 import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict.Violation;

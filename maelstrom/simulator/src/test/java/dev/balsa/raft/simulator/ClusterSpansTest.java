@@ -3,8 +3,8 @@ package dev.balsa.raft.simulator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.checker.FailurePicture.Span;
-import dev.balsa.raft.checker.FailurePicture.Span.Kind;
+import dev.balsa.raft.checker.support.FailurePicture.Span;
+import dev.balsa.raft.checker.support.FailurePicture.Span.Kind;
 import dev.balsa.raft.simulator.tool.Ledger;
 import java.time.Duration;
 import java.util.List;

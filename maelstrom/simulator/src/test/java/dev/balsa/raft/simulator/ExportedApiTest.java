@@ -11,6 +11,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import dev.balsa.raft.RawNode;
 import dev.balsa.raft.checker.History;
 import dev.balsa.raft.netty.TransportOptions;
+import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.wal.Wal;
 import java.io.IOException;
 import java.lang.module.ModuleDescriptor;
@@ -42,6 +43,7 @@ class ExportedApiTest {
     for (Class<?> type :
         List.of(
             RawNode.class,
+            RaftNode.class,
             Wal.class,
             TransportOptions.class,
             History.class,
@@ -60,9 +62,9 @@ class ExportedApiTest {
     new ClassFileImporter()
         .importUrls(modules).stream().filter(this::isExported).forEach(this::check);
 
-    // The sink's package is exported to the simulator only, which is the only caller.
+    // This constructor is protected, and only for the one subclass that the sealed class permits.
     assertThat(leaks)
-        .containsExactly("dev.balsa.raft.RawNode.encodeState: dev.balsa.raft.state.StateSink");
+        .containsExactly("dev.balsa.raft.RawNode.<init>: dev.balsa.raft.engine.Readies");
   }
 
   private void check(JavaClass type) {

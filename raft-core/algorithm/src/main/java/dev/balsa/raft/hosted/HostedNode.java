@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link RawNode} with the further inputs that Balsa's own host needs: repairing a corrupt log or
- * state, replacing a member that has lost its disk, and founding or recovering a group. Each of them
- * is safe only together with facts that the host stores, so they are no part of the API.
+ * state, replacing a member that has lost its disk, and founding or recovering a group. Each of
+ * them is safe only together with facts that the host stores, so they are no part of the API.
  *
  * <p><b>Threads.</b> As for {@link RawNode}.
  */

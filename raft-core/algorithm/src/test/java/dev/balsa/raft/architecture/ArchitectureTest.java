@@ -195,6 +195,10 @@ class ArchitectureTest {
           "lease");
 
   @ArchTest
+  static final ArchRule hosted =
+      mayUseOnly("hosted", "", "engine", "log", "state", "trace", "message", "model");
+
+  @ArchTest
   static final ArchRule root =
       mayUseOnly(
           "",

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.calls;
 
-import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
@@ -16,6 +15,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,9 +31,12 @@ class EveryCallTest {
   void everyPublicMethodIsClassified() {
     Set<String> classified = new TreeSet<>(TESTED_HERE);
     HostCalls.all().forEach(call -> classified.add(call.method()));
-    assertThat(Stream.of(RawNode.class, HostedNode.class).flatMap(type -> Arrays.stream(type.getDeclaredMethods()))
-        .filter(method -> Modifier.isPublic(method.getModifiers()))
-        .map(method -> method.getName() + "/" + method.getParameterCount()).distinct())
+    assertThat(
+            Stream.of(RawNode.class, HostedNode.class)
+                .flatMap(type -> Arrays.stream(type.getDeclaredMethods()))
+                .filter(method -> Modifier.isPublic(method.getModifiers()))
+                .map(method -> method.getName() + "/" + method.getParameterCount())
+                .distinct())
         .containsExactlyInAnyOrderElementsOf(classified);
   }
 

@@ -18,7 +18,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Calls that a correct host can make at any moment, for each public method of {@link HostedNode}. */
+/**
+ * Calls that a correct host can make at any moment, for each public method of {@link HostedNode}.
+ */
 final class HostCalls {
   /** One call; {@code method} is the name and the number of parameters, such as "tick/0". */
   record Call(String method, Consumer<HostedNode> action) {}

@@ -3,7 +3,6 @@ package dev.balsa.raft.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.hosted.HostedNode;
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.InstallSnapshot;
 import dev.balsa.raft.message.Message;

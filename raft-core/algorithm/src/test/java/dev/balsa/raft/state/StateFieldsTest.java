@@ -3,7 +3,6 @@ package dev.balsa.raft.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.RawNode;
 import dev.balsa.raft.fuzz.Histories;
 import dev.balsa.raft.hosted.HostedNode;
 import dev.balsa.raft.model.Persist;

@@ -39,9 +39,9 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /**
- * One real {@link HostedNode} with a host made of plain lists: a disk, a state machine that remembers
- * its commands, and a wire. Every completion can be held back, so that a test decides what happens
- * between a write and its acknowledgement; by default everything completes at once.
+ * One real {@link HostedNode} with a host made of plain lists: a disk, a state machine that
+ * remembers its commands, and a wire. Every completion can be held back, so that a test decides
+ * what happens between a write and its acknowledgement; by default everything completes at once.
  *
  * <p>Checks on the way what holds of a single member: the contract of {@link Ready}, and that no
  * promise leaves before the disk has it.

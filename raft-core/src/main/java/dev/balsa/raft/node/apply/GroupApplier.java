@@ -105,7 +105,8 @@ public final class GroupApplier<R> {
     machine.ledger.keepOnly(founding.id());
     HostedMachine control = machine.control();
     if (durable == null && control != null && context.options.checkRelease()) {
-      results = control.compareWithLastBuild(context, health.id(), founding.id(), machine.applied());
+      results =
+          control.compareWithLastBuild(context, health.id(), founding.id(), machine.applied());
     }
     if (durable != null) {
       durable.commitWith(this::commit);

@@ -32,7 +32,8 @@ public final class ClusterMode {
    * @param isNew whether it has no state, or only data that no group has had
    * @param hasMoreToRecord whether it has recorded nothing, and has settings other than the mode
    */
-  public record Group(boolean isNew, boolean isStrict, boolean isRecorded, boolean hasMoreToRecord) {}
+  public record Group(
+      boolean isNew, boolean isStrict, boolean isRecorded, boolean hasMoreToRecord) {}
 
   /** Notes the mode of one of this host's groups, and returns whether to ask for strict mode. */
   public boolean onGroup(Group group) {

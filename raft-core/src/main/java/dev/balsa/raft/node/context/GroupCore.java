@@ -176,7 +176,9 @@ public final class GroupCore {
     return input().readIndex(request);
   }
 
-  /** Sets the source of {@link HostedNode#setRecentCommit}, which is read whenever lag is judged. */
+  /**
+   * Sets the source of {@link HostedNode#setRecentCommit}, which is read whenever lag is judged.
+   */
   public void judgeLagBy(LongSupplier recentCommit) {
     this.recentCommit = recentCommit;
   }

@@ -6,7 +6,7 @@ import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.SoftState;
 import dev.balsa.raft.node.sched.HostLogger;
-import dev.balsa.raft.spi.ExponentialBackoff;
+import dev.balsa.raft.util.ExponentialBackoff;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.NullMarked;

@@ -3,8 +3,8 @@ package dev.balsa.raft.node.durable;
 
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.CorruptDataException;
-import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.TransientStorageException;
+import dev.balsa.raft.util.DataFiles;
 import java.io.Closeable;
 import java.util.Objects;
 import org.jspecify.annotations.NullMarked;

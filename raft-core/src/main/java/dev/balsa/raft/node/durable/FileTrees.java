@@ -2,7 +2,7 @@
 package dev.balsa.raft.node.durable;
 
 import dev.balsa.raft.digest.Sha256;
-import dev.balsa.raft.spi.DataFiles;
+import dev.balsa.raft.util.DataFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;

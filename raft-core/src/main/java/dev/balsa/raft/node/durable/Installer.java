@@ -148,7 +148,9 @@ final class Installer {
    * one. The new state is asked, because this member may have missed the check.
    */
   private boolean mayDiffer() {
-    return HostedMachine.find(machine).filter(typed -> typed.findings().hasDifference()).isPresent();
+    return HostedMachine.find(machine)
+        .filter(typed -> typed.findings().hasDifference())
+        .isPresent();
   }
 
   private void retire(long index) throws IOException {

@@ -5,7 +5,7 @@ import dev.balsa.raft.node.context.DatabaseDisk;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.StateFence;
 import dev.balsa.raft.node.sched.HostLogger;
-import dev.balsa.raft.spi.DataFiles;
+import dev.balsa.raft.util.DataFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

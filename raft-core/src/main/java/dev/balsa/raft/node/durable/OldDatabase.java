@@ -3,8 +3,8 @@ package dev.balsa.raft.node.durable;
 
 import dev.balsa.raft.node.context.StateFence;
 import dev.balsa.raft.node.sched.HostLogger;
-import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.DurableStateMachine;
+import dev.balsa.raft.util.DataFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

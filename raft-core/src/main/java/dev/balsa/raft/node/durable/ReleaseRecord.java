@@ -83,7 +83,8 @@ final class ReleaseRecord {
     context.state.wrongBuilds.remove(group);
     if (context.options.checkRelease()) {
       Consumer<String> onRefusal = finding -> context.state.wrongBuilds.put(group, finding);
-      HostedMachine.find(machine).ifPresent(typed -> typed.enforceFacts(context.options.acceptRelease(), onRefusal));
+      HostedMachine.find(machine)
+          .ifPresent(typed -> typed.enforceFacts(context.options.acceptRelease(), onRefusal));
     }
   }
 
@@ -211,8 +212,7 @@ final class ReleaseRecord {
   }
 
   private static boolean hasFacts(HostedMachine build, long index) {
-    return isAtLevelOfFacts(build)
-        && build.hasFacts(index);
+    return isAtLevelOfFacts(build) && build.hasFacts(index);
   }
 
   /** The database has been opened or replaced, and is at this index. */

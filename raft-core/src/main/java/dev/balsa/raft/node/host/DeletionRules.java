@@ -5,7 +5,6 @@ import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.RecoveredLog;
-import dev.balsa.raft.node.DeletionRefusedException;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.loop.GroupLoop;
 import dev.balsa.raft.node.storage.StoredConfigurations;

@@ -15,8 +15,8 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RecoveryPlan;
 import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.node.ReplicaCondition;
-import dev.balsa.raft.node.StoredLog;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.StoredLog;
 import dev.balsa.raft.node.host.GroupStart;
 import dev.balsa.raft.node.host.Host;
 import dev.balsa.raft.node.loop.GroupLoop;
@@ -178,20 +178,21 @@ public final class RunningHost extends RaftHost {
   private <R> CompletableFuture<RaftNode<R>> addAsync(
       long id, StateMachine<R> machine, GroupStart.Origin origin, boolean mayReadmit) {
     CompletableFuture<RaftNode<R>> node = new HostFuture<>(context.threads::isNeededToStop);
-    var _ = host.addAsync(id, machine, origin, mayReadmit)
-        .whenComplete(
-            (loop, cause) -> {
-              if (cause == null) {
-                node.complete(new RunningNode<>(context, this, loop));
-              } else {
-                node.completeExceptionally(cause);
-              }
-            });
+    var _ =
+        host.addAsync(id, machine, origin, mayReadmit)
+            .whenComplete(
+                (loop, cause) -> {
+                  if (cause == null) {
+                    node.complete(new RunningNode<>(context, this, loop));
+                  } else {
+                    node.completeExceptionally(cause);
+                  }
+                });
     return node;
   }
 
   @Override
-  public CompletableFuture<Void> stopGroup(long id) {
+  public CompletableFuture<@Nullable Void> stopGroup(long id) {
     return host.stop(id);
   }
 
@@ -200,21 +201,21 @@ public final class RunningHost extends RaftHost {
     return context.state.closing;
   }
 
-  CompletableFuture<Void> discardState(GroupLoop<?> failed) {
+  CompletableFuture<@Nullable Void> discardState(GroupLoop<?> failed) {
     return host.discardState(failed);
   }
 
-  CompletableFuture<Void> stop(GroupLoop<?> instance) {
+  CompletableFuture<@Nullable Void> stop(GroupLoop<?> instance) {
     return host.stop(instance);
   }
 
   @Override
-  public CompletableFuture<Void> deleteGroup(long id) {
+  public CompletableFuture<@Nullable Void> deleteGroup(long id) {
     return host.delete(id, false);
   }
 
   @Override
-  public CompletableFuture<Void> forceDeleteGroup(long id) {
+  public CompletableFuture<@Nullable Void> forceDeleteGroup(long id) {
     return host.delete(id, true);
   }
 
@@ -237,7 +238,7 @@ public final class RunningHost extends RaftHost {
    * @param founding a {@linkplain Founding#successor successor} of the group's, above the backup's
    *     index. A stored log that it does not supersede is refused with {@link BackupException}
    */
-  public CompletableFuture<Void> restoreGroup(long id, Backup backup, Founding founding) {
+  public CompletableFuture<@Nullable Void> restoreGroup(long id, Backup backup, Founding founding) {
     return restoreGroup(id, backup, id, founding);
   }
 
@@ -245,7 +246,7 @@ public final class RunningHost extends RaftHost {
    * As {@link #restoreGroup(long, Backup, Founding)}, from the backup's part of the group {@code
    * source}. A step of {@code Shards.createFrom}; use that method.
    */
-  public CompletableFuture<Void> restoreGroup(
+  public CompletableFuture<@Nullable Void> restoreGroup(
       long id, Backup backup, long source, Founding founding) {
     return host.restore(id, backup, source, founding);
   }

@@ -123,7 +123,7 @@ public final class RunningNode<R> extends RaftNode<R> {
     this.neededThreads =
         () ->
             runsAgent.getAsBoolean()
-                || context.transport.isOnlyThread() && loop.membership().voters().size() > 1;
+                || (context.transport.isOnlyThread() && loop.membership().voters().size() > 1);
     this.threads = threads;
     this.toldEnd = toldEnd;
   }
@@ -174,9 +174,7 @@ public final class RunningNode<R> extends RaftNode<R> {
     return propose(command, false);
   }
 
-  /**
-   * As {@link #proposeNoCopy}, for the entries of Balsa's typed layer.
-   */
+  /** As {@link #proposeNoCopy}, for the entries of Balsa's typed layer. */
   public CompletableFuture<R> proposeChecked(CheckedEntry entry) {
     return proposeChecked(entry, Origin.BYTES);
   }
@@ -235,16 +233,12 @@ public final class RunningNode<R> extends RaftNode<R> {
     return delay(Delays.Kind.APPLICATION, delay);
   }
 
-  /**
-   * As {@link #after}, with a separate limit, for the retries of Balsa's typed calls.
-   */
+  /** As {@link #after}, with a separate limit, for the retries of Balsa's typed calls. */
   public CompletableFuture<Void> afterForRetry(Duration delay) {
     return delay(Delays.Kind.RETRY, delay);
   }
 
-  /**
-   * As {@link #after}, but never {@code OVERLOADED}, for Balsa's own timers.
-   */
+  /** As {@link #after}, but never {@code OVERLOADED}, for Balsa's own timers. */
   public CompletableFuture<Void> afterInternal(Duration delay) {
     return delay(Delays.Kind.INTERNAL, delay);
   }
@@ -265,15 +259,16 @@ public final class RunningNode<R> extends RaftNode<R> {
     HostFuture<Indexed<R>> indexed = newFuture();
     AtomicReference<Proposal<R>> proposal = new AtomicReference<>();
     // Not thenApply, which would wrap a refusal in a CompletionException.
-    var _ = propose(command, true, proposal::set)
-        .whenComplete(
-            (result, failure) -> {
-              if (failure == null) {
-                indexed.complete(new Indexed<>(proposal.get().index, result));
-              } else {
-                indexed.completeExceptionally(failure);
-              }
-            });
+    var _ =
+        propose(command, true, proposal::set)
+            .whenComplete(
+                (result, failure) -> {
+                  if (failure == null) {
+                    indexed.complete(new Indexed<>(proposal.get().index, result));
+                  } else {
+                    indexed.completeExceptionally(failure);
+                  }
+                });
     return indexed;
   }
 
@@ -411,9 +406,8 @@ public final class RunningNode<R> extends RaftNode<R> {
   }
 
   private @Nullable CallTrace maybeTrace(Calls.Kind kind, Supplier<?> query) {
-    return query instanceof Calls.Uncounted
-        ? null
-        : context.calls.maybeTrace(group(), kind, CallMeters.typeOf(query), null);
+    Class<?> type = query instanceof Calls.Uncounted ? null : CallMeters.typeOf(query);
+    return type == null ? null : context.calls.maybeTrace(group(), kind, type, null);
   }
 
   private <T> CompletableFuture<T> query(
@@ -427,7 +421,8 @@ public final class RunningNode<R> extends RaftNode<R> {
         readAt(use, gate, minIndex, index -> timed(use, query, trace, future), true, future));
   }
 
-  private <T> T timed(Use use, Supplier<T> query, @Nullable CallTrace trace, CompletableFuture<T> future) {
+  private <T> T timed(
+      Use use, Supplier<T> query, @Nullable CallTrace trace, CompletableFuture<T> future) {
     // The finding may have been applied since the read was accepted, as in a replay.
     if (use != Use.SUPPLY_STATE && loop.features().typed.refusesCalls()) {
       throw new RefusedException(loop.health().refusal(Limit.ODD, leader()));
@@ -534,7 +529,8 @@ public final class RunningNode<R> extends RaftNode<R> {
               .formatted(RaftHost.supportedFeatureLevel(), level));
     }
     HostFuture<Membership> future = newFuture();
-    CompletableFuture<?> checked = typedCalls().map(typed -> typed.checkLevelRaise(this, level)).orElse(null);
+    CompletableFuture<?> checked =
+        typedCalls().map(typed -> typed.checkLevelRaise(this, level)).orElse(null);
     if (checked == null) {
       return submitRaise(level, future);
     }
@@ -564,8 +560,8 @@ public final class RunningNode<R> extends RaftNode<R> {
   }
 
   @Override
-  public CompletableFuture<Void> raiseApplicationVersion(int version) {
-    HostFuture<Void> future = newFuture();
+  public CompletableFuture<@Nullable Void> raiseApplicationVersion(int version) {
+    HostFuture<@Nullable Void> future = newFuture();
     TypedCalls typed = typedCalls().orElse(null);
     if (typed == null || version < applicationVersion()) {
       String why =
@@ -594,7 +590,8 @@ public final class RunningNode<R> extends RaftNode<R> {
       return refuseAsOverloaded(future, loop.gates().requests);
     }
     var _ =
-        typed.checkState()
+        typed
+            .checkState()
             .whenComplete(
                 (result, failure) -> {
                   gate.leave(0);
@@ -617,7 +614,7 @@ public final class RunningNode<R> extends RaftNode<R> {
     typedCalls().ifPresent(TypedCalls::chooseState);
   }
 
-  /** As {@link RaftHost#unhealthyReplicas}, for all members. Check it before you remove one. */
+  /** As {@link RunningHost#unhealthyReplicas}, for all members. Check it before you remove one. */
   public CompletableFuture<Map<Long, String>> unhealthyMembers() {
     return host.unhealthyReplicas(
         group(), loop.membership().members().stream().map(Member::id).collect(Collectors.toSet()));
@@ -700,11 +697,11 @@ public final class RunningNode<R> extends RaftNode<R> {
   }
 
   @Override
-  public CompletableFuture<Void> replaceState() {
+  public CompletableFuture<@Nullable Void> replaceState() {
     if (loop.health().hasFailed()) {
       return host.discardState(loop);
     }
-    HostFuture<Void> future = newFuture();
+    HostFuture<@Nullable Void> future = newFuture();
     if (!loop.gates().requests.maybeEnter(0)) {
       return refuseAsOverloaded(future, loop.gates().requests);
     }
@@ -758,7 +755,9 @@ public final class RunningNode<R> extends RaftNode<R> {
   }
 
   private Optional<TypedCalls> typedCalls() {
-    return loop.features().typed instanceof TypedCalls typed ? Optional.of(typed) : Optional.empty();
+    return loop.features().typed instanceof TypedCalls typed
+        ? Optional.of(typed)
+        : Optional.empty();
   }
 
   private long leader() {
@@ -783,8 +782,8 @@ public final class RunningNode<R> extends RaftNode<R> {
   }
 
   /**
-   * The runbook's names for the founding conflict in {@link #status} and for the cause of
-   * a failure, as far as there are any.
+   * The runbook's names for the founding conflict in {@link #status} and for the cause of a
+   * failure, as far as there are any.
    */
   public List<String> problems() {
     return loop.problems();
@@ -851,9 +850,9 @@ public final class RunningNode<R> extends RaftNode<R> {
   }
 
   @Override
-  public CompletableFuture<Void> skipEntry(long index, Set<Long> withoutMembers) {
+  public CompletableFuture<@Nullable Void> skipEntry(long index, Set<Long> withoutMembers) {
     Set<Long> without = Set.copyOf(withoutMembers);
-    HostFuture<Void> future = newFuture();
+    HostFuture<@Nullable Void> future = newFuture();
     if (loop.isOut() || loop.health().isClosing()) {
       return refuse(future, new Refusal(Refusal.Reason.STOPPED, leader()));
     }
@@ -883,7 +882,7 @@ public final class RunningNode<R> extends RaftNode<R> {
   }
 
   @Override
-  public CompletableFuture<Void> stopGroup() {
+  public CompletableFuture<@Nullable Void> stopGroup() {
     return host.stop(loop);
   }
 

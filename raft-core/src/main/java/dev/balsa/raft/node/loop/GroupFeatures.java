@@ -60,8 +60,8 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds one group's parts and connects them. A typed state machine supplies further parts of
- * its own.
+ * Builds one group's parts and connects them. A typed state machine supplies further parts of its
+ * own.
  *
  * <p><b>Threads.</b> Immutable; each part documents its own rules.
  *
@@ -194,32 +194,83 @@ public final class GroupFeatures<R> {
     this.typed =
         control instanceof TypedParts.Source source
             ? source.attach(
-                new TypedParts.Wiring(context, loop, core, status::last, queries, requests, applier, snapshots, suspension, sleep::onActivity, clients::releaseProposals, loop::deliver))
+                new TypedParts.Wiring(
+                    context,
+                    loop,
+                    core,
+                    status::last,
+                    queries,
+                    requests,
+                    applier,
+                    snapshots,
+                    suspension,
+                    sleep::onActivity,
+                    clients::releaseProposals,
+                    loop::deliver))
             : TypedParts.NONE;
     snapshots.supply().allowWhile(typed::maySupply);
     this.stateReplacement =
         new StateReplacement(context, loop, core, queries, snapshots, repair.state());
-    this.recovery = new GroupRecovery(context, loop, core, snapshots, this::isSelfOdd, lag, sleep::onActivity);
+    this.recovery =
+        new GroupRecovery(context, loop, core, snapshots, this::isSelfOdd, lag, sleep::onActivity);
     this.captures = new GroupCaptures(context, loop, core, snapshots, control);
     this.leases = new GroupLeases(context, shared, clients, sleep, requests);
     this.waiters = new Waiters(context, loop, applier.reads(), host.delays());
     placement.avoid(typed::isOdd);
     // A new leader knows all findings only when it has searched its log.
     clients.swap().avoid(peers::runsCatalog, id -> !typed.maySupply() || typed.isOdd(id));
-    placement.leaveWhile(
-        () -> suspension.isLasting() && !typed.isHaltedWithPeers());
+    placement.leaveWhile(() -> suspension.isLasting() && !typed.isHaltedWithPeers());
     this.founding = new GroupFounding(context, peers, core, loop);
     // A new feature adds its line here. Parts are called in this order, and stopped in reverse.
     List<GroupPart> all = new ArrayList<>();
-    Collections.addAll(all, founding, retries, new LogTailCheck(context, loop, core, loop::deliver), repair, snapshots.trimmer(), snapshots.trimmer().catchUps(), install, snapshots.checkpoints(), snapshots.supply(), snapshots);
+    Collections.addAll(
+        all,
+        founding,
+        retries,
+        new LogTailCheck(context, loop, core, loop::deliver),
+        repair,
+        snapshots.trimmer(),
+        snapshots.trimmer().catchUps(),
+        install,
+        snapshots.checkpoints(),
+        snapshots.supply(),
+        snapshots);
     all.addAll(typed.at(Slot.POLLS));
-    Collections.addAll(all, queries, lag, applyBehind, new ApplyBacklog(context, core, lag, host.log().budget(), snapshots::stateBytes), suspension);
+    Collections.addAll(
+        all,
+        queries,
+        lag,
+        applyBehind,
+        new ApplyBacklog(context, core, lag, host.log().budget(), snapshots::stateBytes),
+        suspension);
     all.addAll(typed.at(Slot.SKIPS));
     Collections.addAll(all, stateReplacement, recovery);
     all.addAll(typed.at(Slot.CHECKS));
     Collections.addAll(all, sleep, followers);
     all.addAll(typed.at(Slot.RECORDERS));
-    Collections.addAll(all, firstElection, self, events, new PeerUpdates(peers), diskLag, confirmation, clients, new FounderQueries(context, core), new NewGroupCheck(context, peers, core, health.id()), replacement, new ZonePublisher(context, loop, requests), pin, new WaitReport(context, loop, core, gate.warnings(), peers.successors()), placement, new FoundingLevel(context, peers, core, status.last()), new LevelLift(context, health, core), new ParkedReads(context, loop, core, applier.reads()), new WaiterGuard(context, loop, waiters, requests), applier.idleCommits(), leases, leaderTerm);
+    Collections.addAll(
+        all,
+        firstElection,
+        self,
+        events,
+        new PeerUpdates(peers),
+        diskLag,
+        confirmation,
+        clients,
+        new FounderQueries(context, core),
+        new NewGroupCheck(context, peers, core, health.id()),
+        replacement,
+        new ZonePublisher(context, loop, requests),
+        pin,
+        new WaitReport(context, loop, core, gate.warnings(), peers.successors()),
+        placement,
+        new FoundingLevel(context, peers, core, status.last()),
+        new LevelLift(context, health, core),
+        new ParkedReads(context, loop, core, applier.reads()),
+        new WaiterGuard(context, loop, waiters, requests),
+        applier.idleCommits(),
+        leases,
+        leaderTerm);
     this.parts = new PartTable(all.toArray(GroupPart[]::new));
     applier.start(status.last().membership().founding());
   }

@@ -5,11 +5,11 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * An entry that Balsa has encoded and checked, so that {@link #rejectionOf} need not decode it.
+ * An entry that Balsa has encoded and checked, so that the host need not decode it.
  *
  * @param bytes never changed afterwards
- * @param isRepeatable whether it is safe to send again. Its outcome is then reported as unknown
- *     as soon as a retry is likely to be faster than waiting
+ * @param isRepeatable whether it is safe to send again. Its outcome is then reported as unknown as
+ *     soon as a retry is likely to be faster than waiting
  * @param term if present, only this member may append it, as the leader of this term
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.machine;
 
-import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.SkipId;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the host halt at an entry that a typed state machine cannot apply, and skip it.
- * The typed machines implement it; see {@link HostedMachine#skipper}.
+ * Lets the host halt at an entry that a typed state machine cannot apply, and skip it. The typed
+ * machines implement it; see {@link HostedMachine#skipper}.
  *
  * <p><b>Threads.</b> The one that applies commands, unless a method says otherwise.
  */

@@ -31,7 +31,8 @@ public interface HostedMachine extends MachineControl {
    * Refuses a start at which the machine would fail soon: if it conflicts with the records that the
    * log has after the applied index, or if it would found a group on migrations that fail.
    */
-  void checkStart(HostContext context, long group, long applied, RecoveredLog log) throws IOException;
+  void checkStart(HostContext context, long group, long applied, RecoveredLog log)
+      throws IOException;
 
   /** Notes that this member founds the group on data that no group has had. */
   void onImport();
@@ -42,7 +43,8 @@ public interface HostedMachine extends MachineControl {
    *
    * @return takes the replica's last status at an orderly stop, and records this build's results
    */
-  Consumer<Status> compareWithLastBuild(HostContext context, long group, long founding, long applied);
+  Consumer<Status> compareWithLastBuild(
+      HostContext context, long group, long founding, long applied);
 
   /** Whether the replay has yet to reach the end of that comparison. */
   boolean isComparingWithLastBuild();

@@ -7,5 +7,4 @@ import org.jspecify.annotations.NullMarked;
 
 /** The threads on which a host runs its reports, and checks their limits. For any thread. */
 @NullMarked
-public record ReportThreads(ThreadPoolExecutor workers, ScheduledExecutorService timer) {
-}
+public record ReportThreads(ThreadPoolExecutor workers, ScheduledExecutorService timer) {}

@@ -5,7 +5,7 @@ import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.sched.HostLogger;
-import dev.balsa.raft.spi.ExponentialBackoff;
+import dev.balsa.raft.util.ExponentialBackoff;
 import java.nio.file.FileSystemException;
 import java.util.ArrayList;
 import java.util.List;

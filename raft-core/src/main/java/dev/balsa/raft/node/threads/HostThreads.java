@@ -37,7 +37,7 @@ public final class HostThreads implements AutoCloseable {
 
   private static final Duration MAX_CLOSE_TIMEOUT = Duration.ofDays(365);
 
-  /** How long {@link RaftHost#abort} may take, the closing of the transport included. */
+  /** How long {@link RunningHost#abort} may take, the closing of the transport included. */
   private static final Duration ABORT_TIMEOUT = Duration.ofSeconds(10);
 
   /** How often {@link #close} looks for a thread in {@link System#exit}. */
@@ -204,7 +204,7 @@ public final class HostThreads implements AutoCloseable {
 
   /**
    * As {@link #close()}, with a time limit of the caller's. A host that has not stopped by then is
-   * {@linkplain RaftHost#abort aborted}, which takes up to 10 seconds more. The stack of each
+   * {@linkplain RunningHost#abort aborted}, which takes up to 10 seconds more. The stack of each
    * thread that is still busy is logged; the thread is not interrupted.
    *
    * @param timeout how long to wait for an orderly stop

@@ -24,7 +24,7 @@ import dev.balsa.raft.node.request.RequestInbox;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.quorum.Quorum;
 import dev.balsa.raft.service.control.CheckControl;
-import dev.balsa.raft.spi.ExponentialBackoff;
+import dev.balsa.raft.util.ExponentialBackoff;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;

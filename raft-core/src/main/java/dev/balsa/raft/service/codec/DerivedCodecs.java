@@ -108,7 +108,8 @@ public final class DerivedCodecs {
   }
 
   /** As {@link RequiredVersions#unrecorded}; null if the codec is not derived. */
-  public static @Nullable String unrecorded(Codec<?> codec, Object value, Shape recorded, int version) {
+  public static @Nullable String unrecorded(
+      Codec<?> codec, Object value, Shape recorded, int version) {
     return codec instanceof Root<?> root
         ? RequiredVersions.unrecorded(root.derived, value, recorded, version)
         : null;

@@ -3,7 +3,6 @@ package dev.balsa.raft.service.codec;
 
 import dev.balsa.raft.query.QueryGuard;
 import dev.balsa.raft.service.Codec;
-import dev.balsa.raft.service.Streams;
 import dev.balsa.raft.service.snapshot.StateScope;
 import dev.balsa.raft.service.snapshot.Wtf8;
 import java.io.ByteArrayInputStream;

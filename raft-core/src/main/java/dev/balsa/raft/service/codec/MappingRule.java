@@ -18,7 +18,8 @@ public final class MappingRule {
     Object apply(Object value) throws Exception;
   }
 
-  public MappingRule(Class<?> type, Class<?> storedType, Conversion toStored, Conversion fromStored) {
+  public MappingRule(
+      Class<?> type, Class<?> storedType, Conversion toStored, Conversion fromStored) {
     this.type = type;
     this.storedType = storedType;
     this.toStored = toStored;

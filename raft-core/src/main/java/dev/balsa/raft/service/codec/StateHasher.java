@@ -2,7 +2,6 @@
 package dev.balsa.raft.service.codec;
 
 import dev.balsa.raft.service.Codec;
-import dev.balsa.raft.service.Streams;
 import dev.balsa.raft.service.control.CheckControl.Progress;
 import java.io.IOException;
 import java.io.OutputStream;

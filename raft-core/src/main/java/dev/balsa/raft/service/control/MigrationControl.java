@@ -10,8 +10,8 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects the host to a typed state machine's migrations, which {@link
- * TypedControl#versionEntry} puts into the log. The typed machines implement it.
+ * Connects the host to a typed state machine's migrations, which {@link TypedControl#versionEntry}
+ * puts into the log. The typed machines implement it.
  *
  * <p><b>Threads.</b> Any.
  */

@@ -47,14 +47,14 @@ public interface SettingsControl {
       Collection<byte[]> statements, boolean isComplete, boolean includesShapes);
 
   /**
-   * If no shapes are recorded for the version in use: the members whose records conflict with
-   * those of a majority of {@code members}, each with the majority's for {@link #checkShapes}.
+   * If no shapes are recorded for the version in use: the members whose records conflict with those
+   * of a majority of {@code members}, each with the majority's for {@link #checkShapes}.
    */
   Map<Long, byte[]> outliers(Map<Long, byte[]> statements, int members);
 
   /**
-   * The same for those that conflict with a quorum of this configuration, in which learners do
-   * not count. The host calls this one. The default counts all members alike.
+   * The same for those that conflict with a quorum of this configuration, in which learners do not
+   * count. The host calls this one. The default counts all members alike.
    */
   default Map<Long, byte[]> outliers(Map<Long, byte[]> statements, Membership members) {
     return outliers(statements, members.members().size());

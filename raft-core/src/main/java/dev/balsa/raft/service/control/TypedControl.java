@@ -96,8 +96,8 @@ public interface TypedControl extends HostedMachine {
 
   /**
    * A command's result as the machine stores it for retries, at the application version in use, so
-   * that a test can compare the results of older and newer code. Empty for null.
-   * One call at a time with those of the state machine.
+   * that a test can compare the results of older and newer code. Empty for null. One call at a time
+   * with those of the state machine.
    */
   byte[] encodeResult(@Nullable Object result);
 

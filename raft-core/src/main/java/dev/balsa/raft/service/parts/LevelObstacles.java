@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service.parts;
 
-import dev.balsa.raft.node.impl.RunningNode;
 import static dev.balsa.raft.model.GatedFeature.RECORDED_FACTS;
 
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.Status;
-import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.context.Poll;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.node.loop.GroupLoop;
 import dev.balsa.raft.service.control.MachineFacts;
 import dev.balsa.raft.service.control.TypedControl;

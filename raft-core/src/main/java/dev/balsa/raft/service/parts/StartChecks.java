@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service.parts;
 
-import dev.balsa.raft.service.control.MigrationControl;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.model.IndexRange;
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.service.control.MigrationControl;
 import dev.balsa.raft.service.control.SettingsControl;
 import dev.balsa.raft.service.control.TypedControl;
 import dev.balsa.raft.spi.CorruptDataException;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Refuses to start a group that its typed state machine could not run.
@@ -32,14 +31,9 @@ public final class StartChecks {
    * changed binary then fails at its start, and does not misread the commands before those shapes.
    */
   public static void requireFittingShapes(
-      HostContext context,
-      long id,
-      @Nullable TypedControl control,
-      long applied,
-      RecoveredLog log)
+      HostContext context, long id, TypedControl control, long applied, RecoveredLog log)
       throws IOException {
-    SettingsControl settings =
-        control.settingsControl();
+    SettingsControl settings = control.settingsControl();
     if (!settings.hasShapes()) {
       return;
     }

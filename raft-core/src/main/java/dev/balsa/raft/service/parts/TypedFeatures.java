@@ -78,10 +78,24 @@ public final class TypedFeatures implements TypedParts, TypedCalls {
             : new FactsRecorder(context, group, core, queries, control, wake);
     this.checks =
         new StateChecks(
-            context, group, core, queries, wiring.requests(), control.checks(), wiring.snapshots().views());
+            context,
+            group,
+            core,
+            queries,
+            wiring.requests(),
+            control.checks(),
+            wiring.snapshots().views());
     this.skips =
         new EntrySkips(
-            context, group, core, wiring.applier(), wiring.snapshots(), control.skipper(), queries, wiring.suspension(), wake);
+            context,
+            group,
+            core,
+            wiring.applier(),
+            wiring.snapshots(),
+            control.skipper(),
+            queries,
+            wiring.suspension(),
+            wake);
     addRecorders(wiring);
   }
 
@@ -95,11 +109,14 @@ public final class TypedFeatures implements TypedParts, TypedCalls {
     var firstRaise = new FirstRaise(context, group, core, migrationPolls, control, wake);
     var levels = new LevelRecorder(core, settings, context.lowestFeatureLevel, wake);
     var hooks =
-        new SettingsRecorder.Hooks(wake, wiring.releaseProposals(), wiring.deliver(), firstRaise, facts);
+        new SettingsRecorder.Hooks(
+            wake, wiring.releaseProposals(), wiring.deliver(), firstRaise, facts);
     recorders.addAll(List.of(shapes, firstRaise, levels));
-    recorders.add(new SettingsRecorder(context, group, core, wiring.queries(), shapes, control, hooks));
+    recorders.add(
+        new SettingsRecorder(context, group, core, wiring.queries(), shapes, control, hooks));
     if (readClock != null) {
-      recorders.add(new TimeStamper(context, group, core, polls, levels, wake, wiring.releaseProposals()));
+      recorders.add(
+          new TimeStamper(context, group, core, polls, levels, wake, wiring.releaseProposals()));
       recorders.add(readClock);
     }
     if (control.supportedVersion() > 1 || facts != null) {
@@ -167,7 +184,8 @@ public final class TypedFeatures implements TypedParts, TypedCalls {
   }
 
   @Override
-  public void raiseVersion(RunningNode<?> node, int version, CompletableFuture<@Nullable Void> result) {
+  public void raiseVersion(
+      RunningNode<?> node, int version, CompletableFuture<@Nullable Void> result) {
     new VersionRaise(node, migrationPolls, polls, version, result).start();
   }
 
@@ -187,7 +205,8 @@ public final class TypedFeatures implements TypedParts, TypedCalls {
   }
 
   @Override
-  public void skipEntry(long index, Set<Long> withoutMembers, CompletableFuture<@Nullable Void> result) {
+  public void skipEntry(
+      long index, Set<Long> withoutMembers, CompletableFuture<@Nullable Void> result) {
     skips.skip(index, withoutMembers, result);
   }
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service.parts;
 
-import dev.balsa.raft.node.impl.RunningNode;
 import static dev.balsa.raft.model.GatedFeature.RECORDED_FACTS;
 
 import dev.balsa.raft.model.Member;
@@ -17,7 +16,7 @@ import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.Poll;
 import dev.balsa.raft.node.context.Suspension;
-import dev.balsa.raft.node.loop.GroupLoop;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.node.machine.CheckedEntry;
 import dev.balsa.raft.service.control.MachineFacts;
 import dev.balsa.raft.service.control.MigrationControl;
@@ -82,8 +81,8 @@ final class VersionRaise {
         result.whenComplete(
             (done, failure) -> {
               poll.close();
-digests.close();
-trials.close();
+              digests.close();
+              trials.close();
             });
     then(node.readIndex(), () -> check(0));
   }
@@ -124,8 +123,7 @@ trials.close();
   private Map<Long, TrialReport> trialReports(Membership members) {
     Map<Long, TrialReport> reports = new TreeMap<>();
     for (Member member : members.members()) {
-      TrialReport report =
-          TrialReport.decode(trials.answers.get(member.id()));
+      TrialReport report = TrialReport.decode(trials.answers.get(member.id()));
       if (report != null) {
         reports.put(member.id(), report);
       }

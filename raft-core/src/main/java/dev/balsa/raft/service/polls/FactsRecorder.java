@@ -18,7 +18,7 @@ import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.service.control.MachineFacts;
 import dev.balsa.raft.service.control.MachineFacts.State;
 import dev.balsa.raft.service.control.TypedControl;
-import dev.balsa.raft.spi.ExponentialBackoff;
+import dev.balsa.raft.util.ExponentialBackoff;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;

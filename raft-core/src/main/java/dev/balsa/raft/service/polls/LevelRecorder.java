@@ -38,8 +38,7 @@ public final class LevelRecorder implements GroupPart {
   private boolean isDue;
   private boolean leads;
 
-  public LevelRecorder(
-      GroupCore core, SettingsControl settings, int lowestLevel, Runnable wake) {
+  public LevelRecorder(GroupCore core, SettingsControl settings, int lowestLevel, Runnable wake) {
     this.core = core;
     this.settings = settings;
     this.lowestLevel = lowestLevel;

@@ -27,7 +27,7 @@ import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.quorum.Quorum;
 import dev.balsa.raft.service.control.SettingsControl;
 import dev.balsa.raft.service.control.TypedControl;
-import dev.balsa.raft.spi.ExponentialBackoff;
+import dev.balsa.raft.util.ExponentialBackoff;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;

@@ -21,7 +21,8 @@ public final class PortAttempts {
   private static MethodHandle findFrom() {
     try {
       return MethodHandles.privateLookupIn(TypedClient.class, MethodHandles.lookup())
-          .findVirtual(TypedClient.class, "from", MethodType.methodType(TypedClient.class, Source.class));
+          .findVirtual(
+              TypedClient.class, "from", MethodType.methodType(TypedClient.class, Source.class));
     } catch (ReflectiveOperationException e) {
       throw new LinkageError("TypedClient has no method from(Source)", e);
     }

@@ -17,8 +17,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Lists or replays a stopped member's log for a typed state machine. Applications call
- * {@code StoppedMember} in {@code balsa-server}, which documents the arguments.
+ * Lists or replays a stopped member's log for a typed state machine. Applications call {@code
+ * StoppedMember} in {@code balsa-server}, which documents the arguments.
  *
  * <p><b>Threads.</b> One at a time. The constructor and the methods block.
  */

@@ -65,10 +65,7 @@ final class ScratchMachine implements MachineContext, Closeable {
 
   static void requireUsable(StateMachine<?> machine, CommittedLog log) throws IOException {
     // It may be a running member's, such as a Spring bean, whose state would be replaced.
-    if (!TypedControl.find(machine)
-        .map(TypedControl::settingsControl)
-        .orElseThrow()
-        .isNewGroup()) {
+    if (!TypedControl.find(machine).map(TypedControl::settingsControl).orElseThrow().isNewGroup()) {
       throw new IllegalStateException("this state machine has already run; rewind with a new one");
     }
     // A recovery commits the whole log without a quorum, so other members may have other entries.
@@ -192,8 +189,7 @@ final class ScratchMachine implements MachineContext, Closeable {
    * it does not depend on the order of a hash table.
    */
   long derivedStateBytes() throws IOException {
-    if (TypedControl.find(machine).map(TypedControl::checks).orElseThrow().derivedFormat()
-        == 0) {
+    if (TypedControl.find(machine).map(TypedControl::checks).orElseThrow().derivedFormat() == 0) {
       return 0;
     }
     Path file = root.resolve("measured");

@@ -3,7 +3,7 @@ package dev.balsa.raft.node.apply;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.Preemption;
+import dev.balsa.raft.memory.Preemption;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.OutputStream;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.balsa.raft.node.context;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.Preemption;
+import dev.balsa.raft.memory.Preemption;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.node.TestCluster;
 import dev.balsa.raft.node.sched.Mailbox;

@@ -4,7 +4,7 @@ package dev.balsa.raft.node.context;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.contract.MemorySnapshotStore;
+import dev.balsa.raft.memory.MemorySnapshotStore;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.SnapshotMetadata;

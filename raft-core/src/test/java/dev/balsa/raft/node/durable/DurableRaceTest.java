@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.backup.FileSink;
 import dev.balsa.raft.backup.GroupImage;
-import dev.balsa.raft.contract.Preemption;
+import dev.balsa.raft.memory.Preemption;
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.OutcomeUnknownException;

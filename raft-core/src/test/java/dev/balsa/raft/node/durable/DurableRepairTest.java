@@ -3,7 +3,7 @@ package dev.balsa.raft.node.durable;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.MemoryLogEngine;
+import dev.balsa.raft.memory.MemoryLogEngine;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.Tally;
 import dev.balsa.raft.node.TestCluster;

@@ -4,7 +4,7 @@ package dev.balsa.raft.node.durable;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.contract.MemoryLogEngine;
+import dev.balsa.raft.memory.MemoryLogEngine;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.MembershipChange;

@@ -3,7 +3,7 @@ package dev.balsa.raft.node.peers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.MemoryLogEngine;
+import dev.balsa.raft.memory.MemoryLogEngine;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Route;
 import dev.balsa.raft.message.TimeoutNow;

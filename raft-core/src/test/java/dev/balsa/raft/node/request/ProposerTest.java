@@ -4,8 +4,8 @@ package dev.balsa.raft.node.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.contract.MemoryNetwork;
 import dev.balsa.raft.hosted.HostedNode;
+import dev.balsa.raft.memory.MemoryNetwork;
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Propose;

@@ -4,7 +4,7 @@ package dev.balsa.raft.node.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.contract.Preemption;
+import dev.balsa.raft.memory.Preemption;
 import dev.balsa.raft.node.sched.Mailbox;
 import dev.balsa.raft.node.sched.RequestGate;
 import dev.balsa.raft.node.sched.Signal;

@@ -3,7 +3,7 @@ package dev.balsa.raft.node.sched;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.Preemption;
+import dev.balsa.raft.memory.Preemption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;

@@ -3,8 +3,8 @@ package dev.balsa.raft.service.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.contract.MemoryNetwork;
-import dev.balsa.raft.contract.Preemption;
+import dev.balsa.raft.memory.MemoryNetwork;
+import dev.balsa.raft.memory.Preemption;
 import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.TestCluster;

@@ -6,7 +6,8 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates a {@link WalException} whose {@link WalException#isDamage()} is true, with the usual remedy.
+ * Creates a {@link WalException} whose {@link WalException#isDamage()} is true, with the usual
+ * remedy.
  *
  * <p><b>Threads.</b> Any.
  */

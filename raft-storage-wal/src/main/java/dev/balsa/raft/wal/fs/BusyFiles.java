@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.wal.fs;
 
-import dev.balsa.raft.spi.DataFiles;
+import dev.balsa.raft.util.DataFiles;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;

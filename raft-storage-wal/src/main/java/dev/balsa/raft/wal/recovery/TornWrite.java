@@ -7,7 +7,6 @@ import dev.balsa.raft.wal.format.Checksums;
 import dev.balsa.raft.wal.format.RecordType;
 import dev.balsa.raft.wal.format.SegmentHeader;
 import dev.balsa.raft.wal.fs.FileSystem;
-import dev.balsa.raft.wal.fs.RehearsalFileSystem;
 import dev.balsa.raft.wal.fs.StorageFile;
 import dev.balsa.raft.wal.recovery.SalvagedHeaders.Found;
 import dev.balsa.raft.wal.recovery.SegmentScanner.Kind;

@@ -2,8 +2,8 @@
 package dev.balsa.raft.wal.segment;
 
 import dev.balsa.raft.model.MemberId;
-import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.LogIdentity;
+import dev.balsa.raft.util.DataFiles;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.raft.wal.WalException;
 import dev.balsa.raft.wal.format.CorruptionErrors;

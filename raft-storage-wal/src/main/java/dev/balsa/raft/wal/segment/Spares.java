@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.wal.segment;
 
-import dev.balsa.raft.spi.DataFiles;
+import dev.balsa.raft.util.DataFiles;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.raft.wal.format.BatchBuffer;
 import dev.balsa.raft.wal.fs.FileSystem;

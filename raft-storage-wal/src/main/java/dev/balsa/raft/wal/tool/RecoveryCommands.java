@@ -3,10 +3,10 @@ package dev.balsa.raft.wal.tool;
 
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.node.Members;
-import dev.balsa.raft.wal.LogComparison;
-import dev.balsa.raft.wal.OfflineRecovery;
-import dev.balsa.raft.wal.RecoveryReport;
 import dev.balsa.raft.wal.WalConfig;
+import dev.balsa.raft.wal.engine.LogComparison;
+import dev.balsa.raft.wal.engine.OfflineRecovery;
+import dev.balsa.raft.wal.engine.RecoveryReport;
 import dev.balsa.raft.wal.inspect.GroupReport;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -3,10 +3,10 @@ package dev.balsa.raft.wal.tool;
 
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.node.BalsaRelease;
-import dev.balsa.raft.wal.LogInspector;
-import dev.balsa.raft.wal.OfflineRecovery;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.raft.wal.WalException;
+import dev.balsa.raft.wal.engine.LogInspector;
+import dev.balsa.raft.wal.engine.OfflineRecovery;
 import dev.balsa.raft.wal.inspect.LogReport;
 import java.io.IOException;
 import java.io.PrintWriter;

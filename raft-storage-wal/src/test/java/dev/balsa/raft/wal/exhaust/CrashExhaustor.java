@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.wal.exhaust;
 
-import dev.balsa.raft.wal.LogInspector;
 import dev.balsa.raft.wal.WalException;
+import dev.balsa.raft.wal.engine.LogInspector;
 import dev.balsa.raft.wal.sim.CrashMode;
 import dev.balsa.raft.wal.sim.SimulatedCrash;
 import dev.balsa.raft.wal.sim.SimulatedFileSystem;

@@ -4,6 +4,7 @@ package dev.balsa.raft.wal.fs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.wal.recovery.RehearsalFileSystem;
 import dev.balsa.raft.wal.sim.SimulatedFileSystem;
 import java.io.FileNotFoundException;
 import java.io.IOException;

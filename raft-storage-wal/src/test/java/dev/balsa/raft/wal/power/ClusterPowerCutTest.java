@@ -305,7 +305,10 @@ class ClusterPowerCutTest {
 
     learner.start();
     cluster.tick(10 * TIMEOUT);
-    assertThat(learner.node.state() == NodeState.FAILED || learner.node.condition().has(ReplicaCondition.Limit.WITHDRAWN)).isTrue();
+    assertThat(
+            learner.node.state() == NodeState.FAILED
+                || learner.node.condition().has(ReplicaCondition.Limit.WITHDRAWN))
+        .isTrue();
     assertThat(learner.state.commands()).contains(IN_DOUBT);
     assertThat(learner.files()).noneMatch(name -> name.startsWith("lost-"));
   }

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.spi.SnapshotStore;
-import dev.balsa.raft.wal.LogInspector;
 import dev.balsa.raft.wal.Wal;
+import dev.balsa.raft.wal.engine.LogInspector;
 import dev.balsa.raft.wal.inspect.RepairForecast;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.netty.address;
 
-import dev.balsa.raft.spi.dns.HostNames;
+import dev.balsa.raft.util.HostNames;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Path;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.bench.heap;
 
-import dev.balsa.raft.node.ReplicaCondition;
 import dev.balsa.examples.bench.measure.BenchException;
 import dev.balsa.examples.bench.measure.Questions;
 import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.ReplicaCondition;
 import dev.balsa.raft.node.StateCheck;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
@@ -133,7 +133,10 @@ public final class LoginsMember {
 
   /** Waits until this member has all logins, and returns the time since it began to start. */
   private long verify() throws IOException, InterruptedException {
-    Questions.await("a read", () -> succeeds(node.readIndex()) && !node.condition().has(ReplicaCondition.Limit.RESTORING));
+    Questions.await(
+        "a read",
+        () ->
+            succeeds(node.readIndex()) && !node.condition().has(ReplicaCondition.Limit.RESTORING));
     int count = logins().size();
     if (count != entries) {
       throw new BenchException("the member has " + count + " of " + entries + " logins");

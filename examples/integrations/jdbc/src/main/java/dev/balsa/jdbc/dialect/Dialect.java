@@ -3,10 +3,10 @@ package dev.balsa.jdbc.dialect;
 
 import dev.balsa.raft.health.DatabaseNotes;
 import dev.balsa.raft.spi.CorruptDataException;
-import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.DurableStateMachine.Checkpoint;
 import dev.balsa.raft.spi.StateMachine.Snapshot;
 import dev.balsa.raft.spi.TransientStorageException;
+import dev.balsa.raft.util.DataFiles;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -130,7 +130,8 @@ public final class Sql implements AutoCloseable {
     return count;
   }
 
-  public <T> T run(String text, @Nullable Object[] values, Execution<T> execution) throws SQLException {
+  public <T> T run(String text, @Nullable Object[] values, Execution<T> execution)
+      throws SQLException {
     requireIntact();
     if (execution instanceof UncachedExecution<T> uncached) {
       try (PreparedStatement statement = uncached.prepare(connection, text)) {

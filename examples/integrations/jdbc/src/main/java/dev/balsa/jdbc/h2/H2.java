@@ -11,10 +11,10 @@ import dev.balsa.jdbc.dialect.StrictMode;
 import dev.balsa.jdbc.dialect.TableHashes;
 import dev.balsa.jdbc.dialect.Violation;
 import dev.balsa.raft.health.DatabaseNotes;
-import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.DurableStateMachine.Checkpoint;
 import dev.balsa.raft.spi.StateMachine.Snapshot;
 import dev.balsa.raft.spi.TransientStorageException;
+import dev.balsa.raft.util.DataFiles;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -115,8 +115,8 @@ public final class H2 extends Dialect {
   }
 
   @Override
-  public @Nullable Violation violation(Sql sql, SQLException failure, SqlText statement, Schema agreed)
-      throws SQLException {
+  public @Nullable Violation violation(
+      Sql sql, SQLException failure, SqlText statement, Schema agreed) throws SQLException {
     return new H2Violations(sql, agreed).of(failure);
   }
 
@@ -153,7 +153,8 @@ public final class H2 extends Dialect {
   }
 
   @Override
-  public Checkpoint checkpoint(Sql sql, Path file, Path directory) throws IOException, SQLException {
+  public Checkpoint checkpoint(Sql sql, Path file, Path directory)
+      throws IOException, SQLException {
     H2Dump.write(sql, directory.resolve(fileName));
     return Checkpoint.COMPLETE;
   }

@@ -2,8 +2,8 @@
 package dev.balsa.jdbc.sqlite;
 
 import dev.balsa.jdbc.dialect.Dialect;
-import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.TransientStorageException;
+import dev.balsa.raft.util.DataFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;

@@ -140,8 +140,8 @@ public final class Sqlite extends Dialect {
   }
 
   @Override
-  public @Nullable Violation violation(Sql sql, SQLException failure, SqlText statement, Schema agreed)
-      throws SQLException {
+  public @Nullable Violation violation(
+      Sql sql, SQLException failure, SqlText statement, Schema agreed) throws SQLException {
     return failure instanceof SQLiteException error
         ? new SqliteViolations(sql, agreed).of(error, statement)
         : null;
@@ -287,7 +287,7 @@ public final class Sqlite extends Dialect {
     private static final int PAGES_PER_STEP = 100;
 
     @Override
-  public void write() throws IOException {
+    public void write() throws IOException {
       try {
         PacedSync paced = new PacedSync(target);
         long stepBytes = PAGES_PER_STEP * SqliteSpace.number(reader, "PRAGMA page_size");
@@ -326,7 +326,7 @@ public final class Sqlite extends Dialect {
     }
 
     @Override
-  public void release() {
+    public void release() {
       reader.close();
     }
   }

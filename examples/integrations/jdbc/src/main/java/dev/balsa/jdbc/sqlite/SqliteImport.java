@@ -4,6 +4,7 @@ package dev.balsa.jdbc.sqlite;
 import dev.balsa.jdbc.FlywayHistory;
 import dev.balsa.jdbc.dialect.Dialect;
 import dev.balsa.jdbc.dialect.Schema;
+import dev.balsa.jdbc.dialect.ShadowTables;
 import dev.balsa.jdbc.dialect.Sql;
 import dev.balsa.jdbc.dialect.SqlScripts;
 import dev.balsa.jdbc.dialect.SqlText;
@@ -27,7 +28,8 @@ import org.slf4j.LoggerFactory;
  * its place by a rename.
  */
 @NullMarked
-public record SqliteImport(Schema schema, List<Migration> pending, boolean isTimed, boolean isStrict) {
+public record SqliteImport(
+    Schema schema, List<Migration> pending, boolean isTimed, boolean isStrict) {
   private static final Logger LOG = LoggerFactory.getLogger(Dialect.LOGGER);
 
   /** The objects and columns of a database, without the text that has defined them. */

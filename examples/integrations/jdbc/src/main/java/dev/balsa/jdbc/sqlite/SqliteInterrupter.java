@@ -57,8 +57,7 @@ public final class SqliteInterrupter extends ProgressHandler implements Interrup
   private Check extraCheck = () -> {};
   private long checkedNanos = System.nanoTime();
 
-  private SqliteInterrupter(Dialect database, Sql sql, @Nullable File growing)
-      throws SQLException {
+  private SqliteInterrupter(Dialect database, Sql sql, @Nullable File growing) throws SQLException {
     this.database = database;
     this.sql = sql;
     File temporary = SqliteLibrary.temporaryDirectory(sql);

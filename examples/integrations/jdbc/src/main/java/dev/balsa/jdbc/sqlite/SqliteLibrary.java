@@ -2,8 +2,8 @@
 package dev.balsa.jdbc.sqlite;
 
 import dev.balsa.jdbc.dialect.Sql;
-import dev.balsa.raft.spi.DataFiles;
-import dev.balsa.raft.spi.TemporaryDirectory;
+import dev.balsa.raft.util.DataFiles;
+import dev.balsa.raft.util.TemporaryDirectory;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -44,8 +44,7 @@ final class SqliteLibrary {
 
   /** By itself the driver unpacks the library to /tmp, and leaves it there after a kill. */
   private static void load(Path temporary) throws IOException {
-    try (TemporaryDirectory unpacked =
-        TemporaryDirectory.create(temporary)) {
+    try (TemporaryDirectory unpacked = TemporaryDirectory.create(temporary)) {
       System.setProperty(UNPACK_DIRECTORY, unpacked.path().toString());
       SQLiteJDBCLoader.initialize();
     } catch (Exception e) {

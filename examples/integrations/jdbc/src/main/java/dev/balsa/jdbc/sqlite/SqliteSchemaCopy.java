@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc.sqlite;
 
+import dev.balsa.jdbc.dialect.ShadowTables;
 import dev.balsa.jdbc.dialect.Sql;
 import java.sql.DriverManager;
 import java.sql.SQLException;

@@ -4,7 +4,7 @@ package dev.balsa.jdbc.sqlite;
 import dev.balsa.jdbc.dialect.Dialect;
 import dev.balsa.jdbc.dialect.Sql;
 import dev.balsa.jdbc.dialect.SqlText;
-import dev.balsa.raft.spi.DataFiles;
+import dev.balsa.raft.util.DataFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

@@ -2,6 +2,7 @@
 package dev.balsa.jdbc.sqlite;
 
 import dev.balsa.jdbc.dialect.Dialect;
+import dev.balsa.jdbc.dialect.ShadowTables;
 import dev.balsa.jdbc.dialect.Sql;
 import dev.balsa.jdbc.dialect.SqlText;
 import dev.balsa.jdbc.dialect.TableHashes;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.balsa.raft.diagnosis.Problem;
-import dev.balsa.raft.diagnosis.Step;
-import dev.balsa.raft.diagnosis.Step.Action;
+import dev.balsa.raft.diagnosis.status.Problem;
+import dev.balsa.raft.diagnosis.status.Step;
+import dev.balsa.raft.diagnosis.status.Step.Action;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.release.WrongBuildException;
 import dev.balsa.raft.service.release.Builds.Build;

@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.backup.Backup;
-import dev.balsa.raft.diagnosis.ProblemKind;
+import dev.balsa.raft.diagnosis.status.ProblemKind;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.SleepingCluster;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.service.release.Builds.Build;
 import dev.balsa.raft.service.rewind.OfflineReplay;
-import dev.balsa.raft.wal.LogInspector;
 import dev.balsa.raft.wal.Wal;
+import dev.balsa.raft.wal.engine.LogInspector;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;

@@ -4,10 +4,10 @@ package dev.balsa.jdbc.kept;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.diagnosis.Problem;
-import dev.balsa.raft.diagnosis.ProblemKind;
-import dev.balsa.raft.diagnosis.Step;
-import dev.balsa.raft.diagnosis.Step.Action;
+import dev.balsa.raft.diagnosis.status.Problem;
+import dev.balsa.raft.diagnosis.status.ProblemKind;
+import dev.balsa.raft.diagnosis.status.Step;
+import dev.balsa.raft.diagnosis.status.Step.Action;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.NodeOptions;

@@ -308,7 +308,8 @@ final class AdminService extends AdminGrpc.AdminImplBase {
     if (!members.isVoter(member) || !isActive) {
       return node.changeMembership(change);
     }
-    return RunningNode.of(node).unhealthyMembers()
+    return RunningNode.of(node)
+        .unhealthyMembers()
         .thenCompose(
             unhealthy -> {
               unhealthy.forEach(

@@ -9,8 +9,8 @@ import dev.balsa.raft.backup.RestoreOptions;
 import dev.balsa.raft.node.impl.RunningHost;
 import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.shard.Shards;
-import dev.balsa.raft.spi.DataFiles;
-import dev.balsa.raft.spi.TemporaryDirectory;
+import dev.balsa.raft.util.DataFiles;
+import dev.balsa.raft.util.TemporaryDirectory;
 import dev.balsa.remote.Authorizer.Action;
 import dev.balsa.remote.common.Failures;
 import dev.balsa.remote.proto.BackupChunk;
@@ -202,7 +202,8 @@ final class BackupService extends BackupsGrpc.BackupsImplBase {
   }
 
   private TemporaryDirectory uploadDirectory() throws IOException {
-    Path data = RunningHost.of(Objects.requireNonNull(groups.host())).machineDirectory().orElse(null);
+    Path data =
+        RunningHost.of(Objects.requireNonNull(groups.host())).machineDirectory().orElse(null);
     // A host has none before its first database. The upload would then go to /tmp, which may be
     // small or read-only.
     if (data != null && !Files.isDirectory(data)) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote.server;
 
-import dev.balsa.raft.diagnosis.HostReport;
+import dev.balsa.raft.diagnosis.status.HostReport;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
@@ -126,6 +126,8 @@ public record LocalGroups(
 
   /** The client address of the group's leader, unless that is this host or unknown. */
   String otherLeader(RaftNode<?> node) {
-    return RunningNode.of(node).servingTerm() != 0 ? "" : hosts().clientAddress(node.status().leader()).orElse("");
+    return RunningNode.of(node).servingTerm() != 0
+        ? ""
+        : hosts().clientAddress(node.status().leader()).orElse("");
   }
 }

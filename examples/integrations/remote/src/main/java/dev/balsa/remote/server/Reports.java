@@ -123,7 +123,9 @@ final class Reports {
                 node.condition().isRestoring() ? "waiting for a peer's state" : "",
                 progress,
                 node.oddMembers().contains(self) ? "state differs from the majority" : "",
-                RunningNode.of(node).undecidedMembers().contains(self) ? "state differs from a peer's" : "",
+                RunningNode.of(node).undecidedMembers().contains(self)
+                    ? "state differs from a peer's"
+                    : "",
                 SessionTables.isFull(node) ? "session table full" : "",
                 status.foundingConflict())
             .filter(problem -> !problem.isEmpty())

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote.server;
 
-import java.util.Optional;
 import dev.balsa.raft.health.Calls;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
@@ -11,6 +10,7 @@ import dev.balsa.raft.spi.Report;
 import dev.balsa.remote.proto.SqlAnswer;
 import dev.balsa.remote.proto.SqlRequest;
 import io.grpc.Context;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.NullMarked;

@@ -194,7 +194,8 @@ final class BackupAgent {
     long self = node.self().id();
     LOG.info("member {} has written and verified the backup {}", self, folder.fileOf(part));
     Optional<Path> oldestReached = reach.update(folder);
-    if (node.oddMembers().contains(self) || RunningNode.of(node).undecidedMembers().contains(self)) {
+    if (node.oddMembers().contains(self)
+        || RunningNode.of(node).undecidedMembers().contains(self)) {
       // The older backups may be the only correct ones.
       LOG.warn("member {} deletes no backups while replicas differ; run balsa-admin status", self);
     } else {

@@ -7,7 +7,7 @@ import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.impl.RunningHost;
-import dev.balsa.raft.spi.DataFiles;
+import dev.balsa.raft.util.DataFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;

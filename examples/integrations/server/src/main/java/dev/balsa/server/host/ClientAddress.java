@@ -35,7 +35,9 @@ final class ClientAddress {
                 (stored, failure) -> {
                   if (failure != null) {
                     var unusedRetry =
-                        RunningNode.of(node).afterInternal(INTERVAL).thenRun(() -> publish(node, address));
+                        RunningNode.of(node)
+                            .afterInternal(INTERVAL)
+                            .thenRun(() -> publish(node, address));
                   }
                 });
   }

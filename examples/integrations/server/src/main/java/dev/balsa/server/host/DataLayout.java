@@ -6,8 +6,8 @@ import static dev.balsa.server.settings.Setting.MACHINE_DIR;
 import static dev.balsa.server.settings.SettingException.naming;
 import static dev.balsa.server.settings.SettingException.require;
 
-import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.DurableStateMachine;
+import dev.balsa.raft.util.DataFiles;
 import dev.balsa.server.settings.Setting;
 import dev.balsa.server.settings.SettingException;
 import dev.balsa.server.settings.Settings;

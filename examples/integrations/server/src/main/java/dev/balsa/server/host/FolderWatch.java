@@ -3,7 +3,7 @@ package dev.balsa.server.host;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.balsa.raft.spi.DataFiles;
+import dev.balsa.raft.util.DataFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

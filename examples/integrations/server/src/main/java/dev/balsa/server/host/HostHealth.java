@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.server.host;
 
-import dev.balsa.raft.node.impl.RunningNode;
-import dev.balsa.raft.diagnosis.Diagnosis;
-import dev.balsa.raft.diagnosis.HostReport;
-import dev.balsa.raft.diagnosis.Problem;
 import dev.balsa.raft.diagnosis.Readiness;
+import dev.balsa.raft.diagnosis.status.Diagnosis;
+import dev.balsa.raft.diagnosis.status.HostReport;
+import dev.balsa.raft.diagnosis.status.Problem;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.shard.Shards;
 import java.time.Duration;
 import java.util.LinkedHashMap;

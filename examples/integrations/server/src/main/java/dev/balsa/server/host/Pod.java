@@ -13,10 +13,10 @@ import static dev.balsa.server.settings.SettingException.naming;
 import static dev.balsa.server.settings.SettingException.require;
 
 import dev.balsa.raft.node.Members;
-import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.Introduction;
 import dev.balsa.raft.spi.LogDirectory;
 import dev.balsa.raft.spi.Transport;
+import dev.balsa.raft.util.DataFiles;
 import dev.balsa.server.settings.Settings;
 import java.io.IOException;
 import java.net.InetAddress;

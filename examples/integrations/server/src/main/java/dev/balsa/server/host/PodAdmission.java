@@ -8,7 +8,7 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.spi.Transport;
-import dev.balsa.raft.spi.dns.HostNames;
+import dev.balsa.raft.util.HostNames;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -61,7 +61,9 @@ public final class PodAdmission implements AutoCloseable {
     members.members().stream().map(Member::id).filter(members::isVoter).forEach(voters::add);
     int last =
         members.members().stream().mapToInt(each -> Pod.ordinalOf(each.id())).max().orElse(0);
-    for (int pod = 0; pod <= last + Pod.LOOKAHEAD && RunningNode.of(main).servingTerm() != 0; pod++) {
+    for (int pod = 0;
+        pod <= last + Pod.LOOKAHEAD && RunningNode.of(main).servingTerm() != 0;
+        pod++) {
       long id = self.id(pod);
       String address = self.address(pod);
       try {

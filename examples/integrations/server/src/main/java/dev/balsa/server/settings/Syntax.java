@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.server.settings;
 
-import dev.balsa.raft.spi.Quantities;
+import dev.balsa.raft.util.Quantities;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.backup;
 
-import dev.balsa.raft.wal.OfflineRecovery;
-import dev.balsa.raft.wal.RecoveryReport;
+import dev.balsa.raft.wal.engine.OfflineRecovery;
+import dev.balsa.raft.wal.engine.RecoveryReport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

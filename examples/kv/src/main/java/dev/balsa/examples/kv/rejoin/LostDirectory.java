@@ -2,11 +2,11 @@
 package dev.balsa.examples.kv.rejoin;
 
 import dev.balsa.examples.kv.settings.Volume;
-import dev.balsa.raft.spi.DataFiles;
-import dev.balsa.raft.wal.LogInspector;
+import dev.balsa.raft.util.DataFiles;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.raft.wal.WalException;
+import dev.balsa.raft.wal.engine.LogInspector;
 import dev.balsa.raft.wal.fs.FileSystem;
 import java.io.IOException;
 import java.nio.file.Files;

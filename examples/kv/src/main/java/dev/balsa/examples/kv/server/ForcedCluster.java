@@ -3,11 +3,11 @@ package dev.balsa.examples.kv.server;
 
 import dev.balsa.examples.kv.server.membership.PeerUrls;
 import dev.balsa.raft.node.Members;
-import dev.balsa.raft.wal.OfflineRecovery;
-import dev.balsa.raft.wal.RecoveryReport;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.raft.wal.WalException;
+import dev.balsa.raft.wal.engine.OfflineRecovery;
+import dev.balsa.raft.wal.engine.RecoveryReport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

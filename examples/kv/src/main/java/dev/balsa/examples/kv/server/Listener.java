@@ -2,7 +2,7 @@
 package dev.balsa.examples.kv.server;
 
 import dev.balsa.examples.kv.server.membership.Url;
-import dev.balsa.raft.spi.DataFiles;
+import dev.balsa.raft.util.DataFiles;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ServerChannel;

@@ -6,7 +6,7 @@ import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.spi.StateLostException;
-import dev.balsa.raft.wal.OfflineRecovery;
+import dev.balsa.raft.wal.engine.OfflineRecovery;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

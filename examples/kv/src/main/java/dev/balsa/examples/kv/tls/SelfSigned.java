@@ -3,7 +3,7 @@ package dev.balsa.examples.kv.tls;
 
 import dev.balsa.raft.netty.tls.Certificates;
 import dev.balsa.raft.netty.tls.CertificatesBuilder;
-import dev.balsa.raft.spi.DataFiles;
+import dev.balsa.raft.util.DataFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -23,7 +23,7 @@ import dev.balsa.examples.kv.proto.PutRequest;
 import dev.balsa.examples.kv.proto.RangeRequest;
 import dev.balsa.examples.kv.proto.RangeResponse;
 import dev.balsa.examples.kv.rejoin.SetPeerUrlsCommand;
-import dev.balsa.raft.wal.OfflineRecovery;
+import dev.balsa.raft.wal.engine.OfflineRecovery;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;

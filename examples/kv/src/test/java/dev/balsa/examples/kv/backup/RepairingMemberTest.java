@@ -22,7 +22,7 @@ import dev.balsa.examples.kv.proto.StatusRequest;
 import dev.balsa.examples.kv.rejoin.RejoinCommand;
 import dev.balsa.examples.kv.server.Ending;
 import dev.balsa.examples.kv.server.Supervisor;
-import dev.balsa.raft.wal.OfflineRecovery;
+import dev.balsa.raft.wal.engine.OfflineRecovery;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;

@@ -26,7 +26,7 @@ import dev.balsa.examples.kv.proto.WatchCreateRequest;
 import dev.balsa.examples.kv.proto.WatchGrpc;
 import dev.balsa.examples.kv.proto.WatchRequest;
 import dev.balsa.examples.kv.proto.WatchResponse;
-import dev.balsa.raft.wal.OfflineRecovery;
+import dev.balsa.raft.wal.engine.OfflineRecovery;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;

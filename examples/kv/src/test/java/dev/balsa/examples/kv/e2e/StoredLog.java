@@ -2,8 +2,8 @@
 package dev.balsa.examples.kv.e2e;
 
 import dev.balsa.examples.kv.launcher.MemberProcess;
-import dev.balsa.raft.wal.LogInspector;
 import dev.balsa.raft.wal.WalConfig;
+import dev.balsa.raft.wal.engine.LogInspector;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

@@ -8,7 +8,7 @@ import static dev.balsa.raft.checker.txn.MicroOperation.write;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.checker.Recorder;
+import dev.balsa.raft.checker.support.Recorder;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

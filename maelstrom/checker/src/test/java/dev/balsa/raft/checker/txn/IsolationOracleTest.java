@@ -4,7 +4,7 @@ package dev.balsa.raft.checker.txn;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.checker.History;
-import dev.balsa.raft.checker.Recorder;
+import dev.balsa.raft.checker.support.Recorder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;

@@ -3,7 +3,7 @@ package dev.balsa.raft.checker.workload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.checker.Recorder;
+import dev.balsa.raft.checker.support.Recorder;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -3,7 +3,7 @@ package dev.balsa.raft.checker.workload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.checker.Recorder;
+import dev.balsa.raft.checker.support.Recorder;
 import dev.balsa.raft.checker.workload.CommittedOffsetsCheck.Input;
 import java.util.AbstractMap;
 import java.util.List;

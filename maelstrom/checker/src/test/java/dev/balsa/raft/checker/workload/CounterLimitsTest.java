@@ -4,7 +4,7 @@ package dev.balsa.raft.checker.workload;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.checker.History;
-import dev.balsa.raft.checker.Recorder;
+import dev.balsa.raft.checker.support.Recorder;
 import dev.balsa.raft.checker.workload.CounterCheck.Input;
 import java.util.ArrayList;
 import java.util.List;

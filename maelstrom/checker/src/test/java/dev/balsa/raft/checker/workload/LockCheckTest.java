@@ -3,7 +3,7 @@ package dev.balsa.raft.checker.workload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.checker.Recorder;
+import dev.balsa.raft.checker.support.Recorder;
 import dev.balsa.raft.checker.workload.LockCheck.Input;
 import dev.balsa.raft.checker.workload.LockCheck.Output;
 import org.junit.jupiter.api.Test;

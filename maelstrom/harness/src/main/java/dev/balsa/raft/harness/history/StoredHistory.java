@@ -4,7 +4,7 @@ package dev.balsa.raft.harness.history;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.balsa.raft.checker.Moment;
 import dev.balsa.raft.checker.Outcome;
-import dev.balsa.raft.checker.Recorder;
+import dev.balsa.raft.checker.support.Recorder;
 import dev.balsa.raft.harness.workload.Recording;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -4,7 +4,7 @@ package dev.balsa.raft.harness.workload;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.balsa.raft.checker.Recorder;
+import dev.balsa.raft.checker.support.Recorder;
 import dev.balsa.raft.harness.json.Json;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.cluster;
 
-import dev.balsa.raft.checker.LogReplay;
 import dev.balsa.raft.checker.Model;
-import dev.balsa.raft.checker.Recorder;
+import dev.balsa.raft.checker.support.LogReplay;
+import dev.balsa.raft.checker.support.Recorder;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.RejectedException;

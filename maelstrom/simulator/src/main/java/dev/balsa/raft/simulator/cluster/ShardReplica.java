@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.cluster;
 
-import java.util.concurrent.atomic.AtomicReference;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Status;
-import dev.balsa.raft.node.DeletionRefusedException;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.host.DeletionRefusedException;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedClient;
@@ -21,6 +20,7 @@ import dev.balsa.raft.trace.TraceEvent;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
@@ -243,14 +243,16 @@ final class ShardReplica {
   }
 
   private TypedMachine<Long, Long> newMachine(ShardState state) {
-    return isDurable ? new DurableShardMachine(
-                state,
-                safety,
-                member,
-                chance,
-                paddingBytes,
-                () -> world.isOpen() && world.focus() == Focus.DURABLE,
-                () -> onCheckpoint.accept(this)) : new ShardMachine(state, paddingBytes);
+    return isDurable
+        ? new DurableShardMachine(
+            state,
+            safety,
+            member,
+            chance,
+            paddingBytes,
+            () -> world.isOpen() && world.focus() == Focus.DURABLE,
+            () -> onCheckpoint.accept(this))
+        : new ShardMachine(state, paddingBytes);
   }
 
   void stop() {

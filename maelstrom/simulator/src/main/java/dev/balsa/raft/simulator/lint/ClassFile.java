@@ -24,9 +24,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
-/**
- * The calls in each method of a class file.
- */
+/** The calls in each method of a class file. */
 @NullMarked
 final class ClassFile {
   /**
@@ -70,10 +68,15 @@ final class ClassFile {
   ClassFile(byte[] bytes) {
     ClassModel model = java.lang.classfile.ClassFile.of().parse(bytes);
     sourceFile =
-        model.findAttribute(Attributes.sourceFile()).map(source -> source.sourceFile().stringValue()).orElse("Unknown Source");
+        model
+            .findAttribute(Attributes.sourceFile())
+            .map(source -> source.sourceFile().stringValue())
+            .orElse("Unknown Source");
     for (MethodModel method : model.methods()) {
       String name = method.methodName().stringValue();
-      method.findAttribute(Attributes.code()).ifPresent(code -> methods.put(name + method.methodType(), read(name, code)));
+      method
+          .findAttribute(Attributes.code())
+          .ifPresent(code -> methods.put(name + method.methodType(), read(name, code)));
     }
   }
 
@@ -87,14 +90,17 @@ final class ClassFile {
   }
 
   private static Method read(String name, CodeAttribute code) {
-    Method method = new Method(name, new ArrayList<>(), new ArrayList<>(), code.maxLocals() > 0, new Statements());
+    Method method =
+        new Method(
+            name, new ArrayList<>(), new ArrayList<>(), code.maxLocals() > 0, new Statements());
     int line = 0;
     int at = 0;
     for (CodeElement element : code) {
       if (element instanceof LineNumber number) {
         line = number.line();
       } else if (element instanceof Instruction instruction) {
-        if (instruction instanceof ConstantInstruction load && load.constantValue() instanceof String text) {
+        if (instruction instanceof ConstantInstruction load
+            && load.constantValue() instanceof String text) {
           method.strings.add(text);
         }
         List<Call> uses = new ArrayList<>();
@@ -105,7 +111,8 @@ final class ClassFile {
         if (instruction.opcode() != Opcode.GETFIELD && instruction.opcode() != Opcode.PUTFIELD) {
           method.calls.addAll(uses);
         }
-        int jump = instruction instanceof BranchInstruction branch ? code.labelToBci(branch.target()) : -1;
+        int jump =
+            instruction instanceof BranchInstruction branch ? code.labelToBci(branch.target()) : -1;
         method.statements.add(instruction, at, jump, uses);
         at += instruction.sizeInBytes();
       }
@@ -118,10 +125,15 @@ final class ClassFile {
     return switch (instruction) {
       case FieldInstruction field -> {
         String kind = opcode == Opcode.GETFIELD || opcode == Opcode.GETSTATIC ? READ : WRITE;
-        yield List.of(new Target(owner(field.field()), kind, field.name().stringValue(), false, ""));
+        yield List.of(
+            new Target(owner(field.field()), kind, field.name().stringValue(), false, ""));
       }
       case InvokeInstruction call ->
-          List.of(target(call.method(), opcode == Opcode.INVOKEVIRTUAL || opcode == Opcode.INVOKEINTERFACE, ""));
+          List.of(
+              target(
+                  call.method(),
+                  opcode == Opcode.INVOKEVIRTUAL || opcode == Opcode.INVOKEINTERFACE,
+                  ""));
       case InvokeDynamicInstruction site -> lambdaTargets(site);
       default -> List.of();
     };
@@ -131,9 +143,12 @@ final class ClassFile {
     String returned = site.type().stringValue().replaceAll(".*\\)L|;$", "").replace('/', '.');
     List<Target> targets = new ArrayList<>();
     for (LoadableConstantEntry argument : site.invokedynamic().bootstrap().arguments()) {
-      if (argument instanceof MethodHandleEntry handle) {
+      // The lower kinds are handles of fields.
+      if (argument instanceof MethodHandleEntry handle
+          && handle.kind() >= MethodHandleInfo.REF_invokeVirtual) {
         boolean isVirtual =
-            handle.kind() == MethodHandleInfo.REF_invokeVirtual || handle.kind() == MethodHandleInfo.REF_invokeInterface;
+            handle.kind() == MethodHandleInfo.REF_invokeVirtual
+                || handle.kind() == MethodHandleInfo.REF_invokeInterface;
         targets.add(target(handle.reference(), isVirtual, returned));
       }
     }
@@ -141,7 +156,12 @@ final class ClassFile {
   }
 
   private static Target target(MemberRefEntry member, boolean isVirtual, String lambdaType) {
-    return new Target(owner(member), member.name().stringValue(), member.type().stringValue(), isVirtual, lambdaType);
+    return new Target(
+        owner(member),
+        member.name().stringValue(),
+        member.type().stringValue(),
+        isVirtual,
+        lambdaType);
   }
 
   private static String owner(MemberRefEntry member) {

@@ -61,8 +61,7 @@ final class Statements {
       loads = code.stream().map(Instruction::load).toList();
       last = code.get(code.size() - 1);
       boolean appends = endsWith(call -> call.owner().equals("java.lang.StringBuilder"));
-      store =
-          appends && last.opcode == Opcode.POP && loads.get(0) > 0 ? loads.get(0) : last.store;
+      store = appends && last.opcode == Opcode.POP && loads.get(0) > 0 ? loads.get(0) : last.store;
       int next = last.opcode == Opcode.RETURN ? END : last.offset + 1;
       if (code.get(0).opcode == Opcode.GOTO) {
         exits = List.of(code.get(0).jump);
@@ -117,7 +116,8 @@ final class Statements {
     int store = next instanceof StoreInstruction write ? write.slot() : incremented;
     open.add(new Instruction(at, opcode, List.copyOf(calls), load, store, jump));
 
-    Target callee = calls.isEmpty() || opcode == Opcode.INVOKEDYNAMIC ? null : calls.get(0).target();
+    Target callee =
+        calls.isEmpty() || opcode == Opcode.INVOKEDYNAMIC ? null : calls.get(0).target();
     if (opcode == Opcode.NEW) {
       newObjects++;
     } else if (callee != null && callee.name().equals("<init>") && newObjects > 0) {

@@ -58,10 +58,7 @@ public final class StepText {
         }
       } else if (step.version() != version) {
         lines.add("raise the version to " + step.version() + end);
-      } else if (replay
-          .control
-          .migrationControl()
-          .isMigration(step.entry().bytes())) {
+      } else if (replay.control.migrationControl().isMigration(step.entry().bytes())) {
         lines.add(Payloads.describeEntry(replay.machine, step.entry().bytes()) + end);
       }
       now = step.nowMillis();

@@ -40,8 +40,7 @@ public final class ResultTypes {
   /** For a log entry. The machine decodes it, because an older release has its own classes. */
   public static @Nullable String mismatch(
       StateMachine<?> machine, byte[] entry, Supplier<@Nullable Object> result) {
-    String name =
-        TypedControl.find(machine).map(TypedControl::skipper).orElseThrow().typeOf(entry);
+    String name = TypedControl.find(machine).map(TypedControl::skipper).orElseThrow().typeOf(entry);
     if (name == null) {
       return null;
     }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.sharded;
 
-import dev.balsa.raft.diagnosis.Diagnosis;
-import dev.balsa.raft.diagnosis.Problem;
-import dev.balsa.raft.diagnosis.ProblemKind;
-import dev.balsa.raft.diagnosis.Step;
-import dev.balsa.raft.diagnosis.Step.Action;
+import dev.balsa.raft.diagnosis.status.Diagnosis;
+import dev.balsa.raft.diagnosis.status.Problem;
+import dev.balsa.raft.diagnosis.status.ProblemKind;
+import dev.balsa.raft.diagnosis.status.Step;
+import dev.balsa.raft.diagnosis.status.Step.Action;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RecoveryPlan;
@@ -196,7 +196,12 @@ final class Advice {
       case REPLACE -> {
         operator.callOn(hosts.get(0), step.text(), shards -> shards.replaceReplica(group));
         operator.await(
-            () -> hosts.get(0).node(group).filter(node -> !node.condition().isRestoring()).isPresent());
+            () ->
+                hosts
+                    .get(0)
+                    .node(group)
+                    .filter(node -> !node.condition().isRestoring())
+                    .isPresent());
       }
       case CANCEL_MOVE ->
           operator.count(ShardEvent.CANCEL_MOVE, group, shards -> shards.cancelMove(group));

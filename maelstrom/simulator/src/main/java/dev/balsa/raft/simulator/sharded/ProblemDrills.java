@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.sharded;
 
-import dev.balsa.raft.diagnosis.ProblemKind;
-import dev.balsa.raft.diagnosis.Step.Action;
+import dev.balsa.raft.diagnosis.status.ProblemKind;
+import dev.balsa.raft.diagnosis.status.Step.Action;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.simulator.check.Property;

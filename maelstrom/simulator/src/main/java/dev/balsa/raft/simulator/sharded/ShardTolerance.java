@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.sharded;
 
-import dev.balsa.raft.diagnosis.HostReport;
-import dev.balsa.raft.diagnosis.ProblemKind;
-import dev.balsa.raft.diagnosis.Step.Action;
+import dev.balsa.raft.diagnosis.status.HostReport;
+import dev.balsa.raft.diagnosis.status.ProblemKind;
+import dev.balsa.raft.diagnosis.status.Step.Action;
 import dev.balsa.raft.model.IdSet;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.simulator.story.ToleranceDrill;

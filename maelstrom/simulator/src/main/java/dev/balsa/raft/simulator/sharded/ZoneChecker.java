@@ -111,14 +111,14 @@ final class ZoneChecker {
     long from = Math.max(log.firstIndex(), scanned.getOrDefault(process.id(), 0L) + 1);
     scanned.put(process.id(), log.lastIndex());
     boolean replaces = world.has(Feature.REPLACE_AFTER);
-    if ((usable.isEmpty() && !replaces) || RunningNode.of(process.shards().catalog()).servingTerm() == 0) {
+    if ((usable.isEmpty() && !replaces)
+        || RunningNode.of(process.shards().catalog()).servingTerm() == 0) {
       return;
     }
     RaftNode<?> catalog = process.shards().catalog();
     for (long index = from; index <= log.lastIndex(); index++) {
       Entry entry = log.entry(index);
-      String text =
-          TypedControl.find(catalog).orElseThrow().skipper().describe(entry.data());
+      String text = TypedControl.find(catalog).orElseThrow().skipper().describe(entry.data());
       if (replaces) {
         world.steps.onCommand(process.id(), catalog.status().membership(), String.valueOf(text));
       }

@@ -6,7 +6,7 @@ import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Propose;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryType;
-import dev.balsa.raft.spi.DataFiles;
+import dev.balsa.raft.util.DataFiles;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;

@@ -3,7 +3,7 @@ package dev.balsa.raft.simulator.tool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.diagnosis.ProblemKind;
+import dev.balsa.raft.diagnosis.status.ProblemKind;
 import dev.balsa.raft.simulator.Profile;
 import dev.balsa.raft.simulator.SeedResult;
 import dev.balsa.raft.simulator.ShardedSimulation;

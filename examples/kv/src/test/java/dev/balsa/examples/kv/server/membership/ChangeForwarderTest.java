@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server.membership;
 
-import static dev.balsa.raft.contract.RecordingListener.await;
+import static dev.balsa.raft.memory.RecordingListener.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.examples.kv.auth.Caller;
@@ -17,7 +17,7 @@ import dev.balsa.examples.kv.proto.MemberAddRequest;
 import dev.balsa.examples.kv.proto.UserAddOptions;
 import dev.balsa.examples.kv.server.ServiceFixture;
 import dev.balsa.examples.kv.server.request.LocalReplica;
-import dev.balsa.raft.contract.RecordingListener;
+import dev.balsa.raft.memory.RecordingListener;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.netty.NettyTransport;
