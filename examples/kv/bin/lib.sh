@@ -206,8 +206,8 @@ balsa_choose_compiler() {
 # balsa_exec DEFAULT... -- ARGUMENT...: becomes a JVM with the user's options, and the DEFAULT options that those leave open.
 balsa_exec() {
   local line=("$BALSA_JAVA")
-  # Java reports a system error only by its text, which Balsa recognizes in English.
-  export LC_MESSAGES=C
+  # Java reports a system error only by its text, which Balsa recognizes in English. Java's locale ignores this.
+  export LANGUAGE=C
   # The JVM's counters would be a file in /tmp, which a kill leaves behind. jcmd works without it; jps and jstat do not.
   balsa_user_chose '-XX:[+-](UsePerfData|PerfDisableSharedMem)' || line+=(-XX:+PerfDisableSharedMem)
   while [ "$1" != -- ]; do

@@ -30,7 +30,7 @@ final class AcceptedBreaks {
       Pattern.compile(
           "dev\\.balsa\\.(jdbc|rocksdb|raft\\.service|raft\\.node\\.RaftException"
               + "|raft\\.spi(?!\\.(\\w+Control|EntrySkipper|DataFiles|ExponentialBackoff|Quantities|TemporaryDirectory"
-              + "|dns|SnapshotDigest|UnsupportedVersionException|Transport)\\b)"
+              + "|dns|UnsupportedVersionException|Transport)\\b)"
               + "|raft\\.model\\.MemberId|remote\\.(Protocol|QueryHandler))\\b.*");
 
   /** From each change, as the gate prints it, to its upgrade step. */

@@ -2,7 +2,7 @@
 package dev.balsa.raft.backup;
 
 import dev.balsa.raft.digest.Sha256;
-import dev.balsa.raft.util.SnapshotDigest;
+import dev.balsa.raft.spi.SnapshotDigest;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;

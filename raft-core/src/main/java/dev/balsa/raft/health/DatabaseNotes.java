@@ -27,7 +27,7 @@ public final class DatabaseNotes {
   /** Its SQL engine and version, such as "SQLite 3.53.4"; empty without one. */
   public volatile String engine = "";
 
-  /** Runs an operator's SQL; null unless the machine has opened a SQLite database. */
+  /** Runs an operator's SQL; null unless the machine has begun to open a SQLite database. */
   public volatile AdminSql.@Nullable Source adminSql;
 
   /** Whether its schema may be in use elsewhere already, and then cannot be corrected. */

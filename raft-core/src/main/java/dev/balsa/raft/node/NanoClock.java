@@ -10,7 +10,7 @@ public interface NanoClock {
   /**
    * The wall clock, in milliseconds since 1970. It may jump either way. Only replicated time reads
    * it. The default counts from {@link #nanoTime}'s origin, which suits tests; {@code
-   * HostThreads.clock()} has the system's. May be called by any thread.
+   * RaftHost.systemClock()} has the system's. May be called by any thread.
    */
   default long epochMillis() {
     return Math.floorDiv(nanoTime(), 1_000_000);

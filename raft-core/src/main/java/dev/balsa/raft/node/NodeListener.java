@@ -38,10 +38,10 @@ public interface NodeListener {
   /**
    * Follows each {@link #onLeaderReady} exactly once, before the group's next one: when this member
    * steps down or is removed, and when the group or its host stops or fails. Called by the apply
-   * worker before {@link RaftNode#terminated} completes; after a close that has timed out, by
-   * another thread, when the state machine may still be in use. It also follows an {@code
-   * onLeaderReady} that has thrown, so it must cope with work that was only partly started. An
-   * exception is logged and counted, and otherwise ignored.
+   * worker before {@link RaftNode#terminated} completes; after {@link RaftHost#abort}, by its
+   * executor, when the state machine may still be in use. It also follows an {@code onLeaderReady}
+   * that has thrown, so it must cope with work that was only partly started. An exception is logged
+   * and counted, and otherwise ignored.
    */
   default void onLeaderLost(long group, long term) {}
 

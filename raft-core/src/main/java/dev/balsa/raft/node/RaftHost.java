@@ -7,6 +7,7 @@ import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.impl.RunningHost;
+import dev.balsa.raft.node.threads.HostThreads;
 import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.StateMachine;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
@@ -61,6 +63,11 @@ public abstract sealed class RaftHost implements AutoCloseable permits RunningHo
    */
   public static Builder manualBuilder(NanoClock clock) {
     return new Builder(clock);
+  }
+
+  /** The system's monotonic clock and its date, for {@link #manualBuilder}. */
+  public static NanoClock systemClock() {
+    return HostThreads.clock();
   }
 
   /**
@@ -255,6 +262,18 @@ public abstract sealed class RaftHost implements AutoCloseable permits RunningHo
    */
   @Override
   public abstract void close();
+
+  /**
+   * Stops a host whose {@link #shutdown} does not finish because an agent is stuck or no longer
+   * run: closes the transport, closes the log engine if its worker responds within 2 seconds, and
+   * fails all open futures and {@link #terminated}. Nothing is applied or acknowledged afterwards,
+   * but for a batch that the state machine already has. Not for a thread that runs an agent. A host
+   * from {@link #builder} calls it by itself when needed.
+   *
+   * @param cause what {@link #terminated} fails with
+   * @param callbacks completes the futures, one task each, and so runs their callbacks
+   */
+  public abstract void abort(Throwable cause, Executor callbacks);
 
   /** The settings that the host was built with. */
   public abstract NodeOptions options();

@@ -14,6 +14,7 @@ import dev.balsa.raft.spi.Report;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -360,6 +361,14 @@ public abstract sealed class RaftNode<R> implements AutoCloseable permits Runnin
    * thread.
    */
   public abstract void chooseState();
+
+  /**
+   * Asks the members about their replicas; check it before you remove one. Returns one line for
+   * each member whose replica is missing, halted, failed, odd, under repair, out of disk space or
+   * far behind in applying, or that does not answer within a request timeout. Members to which the
+   * transport has no connection are left out.
+   */
+  public abstract CompletableFuture<Map<Long, String>> unhealthyMembers();
 
   /**
    * Ends a joint configuration that was to be left explicitly; fails as {@link #changeMembership}

@@ -18,9 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A hidden, private directory for files that are needed briefly, also where {@code /tmp} is
- * read-only or {@code noexec}. It is created in the first usable one of: {@code java.io.tmpdir}
- * unless that is {@code /tmp}, the data directory, {@code java.io.tmpdir}, the working directory
- * and the home directory. What a killed process has left there is deleted first.
+ * read-only or {@code noexec}. What a killed process has left there is deleted first.
  *
  * <p><b>Threads.</b> Any. The operations block.
  */

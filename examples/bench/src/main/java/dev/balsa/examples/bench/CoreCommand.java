@@ -64,7 +64,7 @@ final class CoreCommand implements Callable<Integer> {
       names = "--against",
       paramLabel = "JAR",
       description =
-          "Compare with the raft-core jar of another build. Each runs in its own JVM, in interleaved"
+          "Compare with the raft-algorithm jar of another build. Each runs in its own JVM, in interleaved"
               + " rounds, and is timed by its thread's CPU time. Members at rest are left out.")
   private Path otherBuild;
 

@@ -4,6 +4,7 @@ package dev.balsa.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.balsa.raft.RawNode;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.remote.Protocol;
 import dev.balsa.remote.RemoteClient;
@@ -37,7 +38,7 @@ class RelocationTest {
           .allMatch(name -> name.matches("(META-INF/services/)?dev.balsa.remote.*"));
     }
     URL[] path =
-        Stream.of(RemoteClient.class, Codec.class, Logger.class, Application.class)
+        Stream.of(RemoteClient.class, Codec.class, RawNode.class, Logger.class, Application.class)
             .map(RelocationTest::location)
             .toArray(URL[]::new);
     try (TestCluster cluster = new TestCluster();

@@ -74,7 +74,7 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
 
   static {
     try {
-      RocksNative.load(null); // a subclass may create a cache or a filter in its constructor
+      RocksNative.loadEarly(); // a subclass may create a cache or a filter in its constructor
     } catch (IOException e) {
       LOG.warn(
           "RocksDB's library is loaded only when a database opens, so a cache or filter in a field fails with UnsatisfiedLinkError; create it in configure, or set java.io.tmpdir to a directory without noexec. The cause: {}",
@@ -531,7 +531,7 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
 
   @Override
   public void verifyCheckpoint(Path checkpoint) throws IOException {
-    RocksNative.load(null);
+    RocksNative.loadEarly();
     if (options == null || !options.hasForeignFormat) {
       RocksFiles.verify(checkpoint, OWNER);
     }

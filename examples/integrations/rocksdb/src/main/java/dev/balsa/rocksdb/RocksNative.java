@@ -18,6 +18,15 @@ final class RocksNative {
 
   private RocksNative() {}
 
+  /** Before a data directory is known. The manual promises to run with a {@code noexec} /tmp. */
+  static void loadEarly() throws IOException {
+    try {
+      load(null);
+    } catch (IOException unusable) {
+      load(Path.of("").toAbsolutePath());
+    }
+  }
+
   /** By itself RocksDB unpacks the library to /tmp, and leaves it there after a kill. */
   static synchronized void load(@Nullable Path dataDirectory) throws IOException {
     if (!isLoaded && System.getenv("ROCKSDB_SHAREDLIB_DIR") == null && !DataFiles.isWindows()) {

@@ -4,7 +4,6 @@ package dev.balsa.examples.locks;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.balsa.admin.AdminTool;
 import dev.balsa.raft.testkit.FreePorts;
 import java.io.File;
 import java.io.IOException;
@@ -88,7 +87,7 @@ record DeployedLocks(Path directory) {
         .environment()
         .put("JAVA", Path.of(System.getProperty("java.home"), "bin", "java").toString());
     builder.environment().put("TEST_CLASS_PATH", System.getProperty("java.class.path"));
-    builder.environment().put("ADMIN", AdminTool.class.getName());
+    builder.environment().put("ADMIN", "dev.balsa.admin.AdminTool");
     builder.environment().put("no_proxy", "*");
     Process process = builder.redirectErrorStream(true).redirectOutput(log.toFile()).start();
     try {

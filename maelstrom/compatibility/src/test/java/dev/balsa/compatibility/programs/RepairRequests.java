@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.compatibility.programs;
 
-import dev.balsa.raft.diagnosis.status.HostReport;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
-import java.util.Base64;
 
 /** The requests of {@link ServiceProgram} about repairs. It may use only the API of ffd1af3b. */
 final class RepairRequests {
@@ -18,7 +16,6 @@ final class RepairRequests {
     return switch (words[0]) {
       case "repairs" ->
           node.repairs().stream().map(each -> each.kind() + " " + each.phase()).toList();
-      case "report" -> Base64.getEncoder().encodeToString(HostReport.of(node).encode());
       case "last" -> node.status().last().index();
       case "set-note" -> {
         Member self = node.status().membership().member(node.self().id());

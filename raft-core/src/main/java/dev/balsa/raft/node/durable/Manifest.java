@@ -5,7 +5,7 @@ import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.model.SnapshotMetadata;
-import dev.balsa.raft.util.SnapshotDigest;
+import dev.balsa.raft.spi.SnapshotDigest;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;

@@ -370,16 +370,7 @@ public final class RunningHost extends RaftHost {
     }
   }
 
-  /**
-   * Stops a host whose {@link #shutdown} does not finish because an agent is stuck or no longer
-   * run: closes the transport, closes the log engine if its worker responds within 2 seconds, and
-   * fails all open futures and {@link #terminated}. Nothing is applied or acknowledged afterwards,
-   * but for a batch that the state machine already has. Not for a thread that runs an agent; {@link
-   * dev.balsa.raft.node.threads.HostThreads} calls it when needed.
-   *
-   * @param cause what {@link #terminated} fails with
-   * @param callbacks completes the futures, one task each, and so runs their callbacks
-   */
+  @Override
   public void abort(Throwable cause, Executor callbacks) {
     host.shutdown().abort(cause, callbacks);
   }

@@ -614,7 +614,7 @@ public final class RunningNode<R> extends RaftNode<R> {
     typedCalls().ifPresent(TypedCalls::chooseState);
   }
 
-  /** As {@link RunningHost#unhealthyReplicas}, for all members. Check it before you remove one. */
+  @Override
   public CompletableFuture<Map<Long, String>> unhealthyMembers() {
     return host.unhealthyReplicas(
         group(), loop.membership().members().stream().map(Member::id).collect(Collectors.toSet()));

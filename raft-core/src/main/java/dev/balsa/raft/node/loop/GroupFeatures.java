@@ -322,12 +322,12 @@ public final class GroupFeatures<R> {
         health.databaseNotes().engine);
   }
 
-  /** See {@code RaftNode.isLeaderless}. For any thread. */
+  /** See {@code RunningNode.isLeaderless}. For any thread. */
   public boolean isLeaderless() {
     return status.isLeaderless() || confirmation.isOverdue();
   }
 
-  /** See {@code RaftNode.isElectionOverdue}. For any thread. */
+  /** See {@code RunningNode.isElectionOverdue}. For any thread. */
   public boolean isElectionOverdue() {
     return status.isElectionOverdue();
   }

@@ -83,13 +83,13 @@ final class GroupStatus {
     return true;
   }
 
-  /** See {@code RaftNode.isElectionOverdue}. */
+  /** See {@code RunningNode.isElectionOverdue}. */
   boolean isElectionOverdue() {
     return published.leader() == 0
         && context.clock.nanoTime() - leaderLostAtNanos > timeoutsInNanos(OVERDUE_ELECTIONS);
   }
 
-  /** See {@code RaftNode.isLeaderless}. */
+  /** See {@code RunningNode.isLeaderless}. */
   boolean isLeaderless() {
     return published.leader() == 0
         && !isElectionDeferred

@@ -24,7 +24,17 @@ import org.jspecify.annotations.Nullable;
 public interface HostedMachine extends MachineControl {
   /** That of a typed machine or its wrapper; empty for any other machine. */
   static Optional<HostedMachine> find(StateMachine<?> machine) {
-    return machine.machineControl().map(HostedMachine.class::cast);
+    return machine
+        .machineControl()
+        .map(
+            control -> {
+              if (control instanceof HostedMachine typed) {
+                return typed;
+              }
+              throw new IllegalArgumentException(
+                  "machineControl() of %s returns a %s, which is not Balsa's; return that of the typed machine that it wraps, or nothing"
+                      .formatted(machine.getClass().getName(), control.getClass().getName()));
+            });
   }
 
   /**

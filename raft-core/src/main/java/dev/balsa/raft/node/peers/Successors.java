@@ -77,7 +77,7 @@ public final class Successors {
     this.nextRoundNanos = new AtomicLong(unsettledAtNanos);
   }
 
-  /** See {@code RaftHost.recordFounding}. */
+  /** See {@code RunningHost.recordFounding}. */
   public void record(long shard, Founding founding, boolean isDeleted) {
     if (founding.isNone()) {
       recorded.remove(shard);

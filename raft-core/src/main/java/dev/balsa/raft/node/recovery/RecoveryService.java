@@ -128,7 +128,7 @@ public final class RecoveryService {
     return result;
   }
 
-  /** See {@code RaftHost.unhealthyReplicas}. */
+  /** See {@code RunningHost.unhealthyReplicas}. */
   public CompletableFuture<Map<Long, String>> unhealthy(long group, Set<Long> hosts) {
     CompletableFuture<Map<Long, String>> result = new HostFuture<>(context.threads::isNeededToStop);
     Set<Long> asked = new TreeSet<>(hosts);

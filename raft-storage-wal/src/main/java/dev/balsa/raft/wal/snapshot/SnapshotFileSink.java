@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.wal.snapshot;
 
+import dev.balsa.raft.spi.SnapshotDigest;
 import dev.balsa.raft.spi.SnapshotStore;
-import dev.balsa.raft.util.SnapshotDigest;
 import dev.balsa.raft.wal.WalException;
 import dev.balsa.raft.wal.fs.StorageFile;
 import dev.balsa.raft.wal.segment.IoQueue;

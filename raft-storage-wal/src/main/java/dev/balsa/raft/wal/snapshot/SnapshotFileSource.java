@@ -2,8 +2,8 @@
 package dev.balsa.raft.wal.snapshot;
 
 import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.spi.SnapshotDigest;
 import dev.balsa.raft.spi.SnapshotStore;
-import dev.balsa.raft.util.SnapshotDigest;
 import dev.balsa.raft.wal.WalException;
 import dev.balsa.raft.wal.fs.StorageFile;
 import java.io.IOException;

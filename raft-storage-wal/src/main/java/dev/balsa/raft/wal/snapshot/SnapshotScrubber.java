@@ -2,7 +2,7 @@
 package dev.balsa.raft.wal.snapshot;
 
 import dev.balsa.raft.spi.CorruptDataException;
-import dev.balsa.raft.util.SnapshotDigest;
+import dev.balsa.raft.spi.SnapshotDigest;
 import dev.balsa.raft.wal.WalException;
 import java.io.IOException;
 import java.util.Objects;

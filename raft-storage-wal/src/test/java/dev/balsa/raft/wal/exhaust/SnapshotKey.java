@@ -3,8 +3,8 @@ package dev.balsa.raft.wal.exhaust;
 
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.spi.SnapshotDigest;
 import dev.balsa.raft.spi.SnapshotStore;
-import dev.balsa.raft.util.SnapshotDigest;
 import dev.balsa.raft.wal.Workload;
 import java.io.IOException;
 import java.util.Arrays;

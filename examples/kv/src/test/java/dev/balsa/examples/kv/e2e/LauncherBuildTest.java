@@ -31,7 +31,7 @@ class LauncherBuildTest {
   private static final String ADMIN_SCRIPT = ADMIN + "/bin/balsa-admin";
   private static final String WAL = "raft-storage-wal";
   private static final String WAL_SCRIPT = WAL + "/bin/wal";
-  private static final String SOURCE = "raft-core/host/src/main/A.java";
+  private static final String SOURCE = "raft-core/algorithm/src/main/A.java";
   private static final List<String> LIBRARIES =
       List.of(
           "examples/integrations/remote",
@@ -149,7 +149,7 @@ class LauncherBuildTest {
 
   /** A directory changes when a source in it is deleted. */
   @ParameterizedTest
-  @ValueSource(strings = {SOURCE, "raft-core/host/src/main", "raft-core/host/pom.xml"})
+  @ValueSource(strings = {SOURCE, "raft-core/algorithm/src/main", "raft-core/algorithm/pom.xml"})
   void buildsAfterAChangeBetweenTheBuildsStartAndTheJar(String changed) throws IOException {
     Files.setLastModifiedTime(file(changed), FileTime.from(STARTED.plusSeconds(1)));
     assertBuilds();

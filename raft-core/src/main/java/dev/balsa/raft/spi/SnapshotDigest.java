@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.util;
+package dev.balsa.raft.spi;
 
-import dev.balsa.raft.spi.SnapshotStore;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
