@@ -697,6 +697,7 @@ public final class RunningNode<R> extends RaftNode<R> {
   }
 
   @Override
+  @SuppressWarnings("NullAway") // the request completes the future with null
   public CompletableFuture<@Nullable Void> replaceState() {
     if (loop.health().hasFailed()) {
       return host.discardState(loop);
@@ -708,7 +709,8 @@ public final class RunningNode<R> extends RaftNode<R> {
     return submit(new ReplaceAsk(loop.gates().requests, future), future);
   }
 
-  private <T> CompletableFuture<T> submit(Request<?> request, CompletableFuture<T> future) {
+  private <T extends @Nullable Object> CompletableFuture<T> submit(
+      Request<?> request, CompletableFuture<T> future) {
     if (loop.health().isClosing()) {
       request.refuse(new Refusal(Refusal.Reason.STOPPED, leader()));
       return future;
@@ -740,15 +742,17 @@ public final class RunningNode<R> extends RaftNode<R> {
     return read;
   }
 
-  private <T> HostFuture<T> newFuture() {
+  private <T extends @Nullable Object> HostFuture<T> newFuture() {
     return new HostFuture<>(neededThreads);
   }
 
-  private <T> CompletableFuture<T> refuseAsOverloaded(HostFuture<T> future, RequestGate gate) {
+  private <T extends @Nullable Object> CompletableFuture<T> refuseAsOverloaded(
+      HostFuture<T> future, RequestGate gate) {
     return refuse(future, Refusals.overloaded(context.options, gate, leader()));
   }
 
-  private <T> CompletableFuture<T> refuse(HostFuture<T> future, Refusal refusal) {
+  private <T extends @Nullable Object> CompletableFuture<T> refuse(
+      HostFuture<T> future, Refusal refusal) {
     context.metrics.requestsRefused.incrementAndGet();
     future.completeExceptionally(new RefusedException(refusal));
     return future;
