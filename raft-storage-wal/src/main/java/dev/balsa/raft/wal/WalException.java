@@ -24,7 +24,6 @@ public final class WalException extends IOException implements Diagnosis {
     this(message, "", cause, false);
   }
 
-  /** With this message and cause, which may be null. */
   /**
    * An exception that reports corruption, so that {@link #isDamage} is true.
    *
@@ -35,6 +34,7 @@ public final class WalException extends IOException implements Diagnosis {
     return new WalException(finding, advice, cause, true);
   }
 
+  /** With this message and cause, which may be null. */
   private WalException(String finding, String advice, Throwable cause, boolean isDamage) {
     super(advice.isEmpty() ? finding : finding + advice, cause);
     this.finding = String.valueOf(finding);
