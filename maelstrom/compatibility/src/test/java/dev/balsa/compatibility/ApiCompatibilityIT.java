@@ -243,6 +243,10 @@ class ApiCompatibilityIT {
         .forEach(each -> add(lines, name + "." + each.getName(), each));
     type.getConstructors().forEach(each -> addBehavior(lines, name, each));
     type.getMethods().forEach(each -> addBehavior(lines, name, each));
+    // A class that was final has no subclass that would have to implement an abstract method.
+    if (Modifier.isFinal(type.getOldClass().orElseThrow().getModifiers())) {
+      lines.removeIf(line -> line.matches(".*(NOW_ABSTRACT|ABSTRACT_ADDED_TO_CLASS)"));
+    }
     return lines;
   }
 

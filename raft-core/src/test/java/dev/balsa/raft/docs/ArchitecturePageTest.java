@@ -65,7 +65,7 @@ class ArchitecturePageTest {
         if (cell.contains("(root)")) {
           listed.add(base);
         }
-        for (String name : matches("`([a-z.]+)`", cell)) {
+        for (String name : matches("`([a-z0-9.]+)`", cell)) {
           listed.add(base + "." + name);
         }
       }

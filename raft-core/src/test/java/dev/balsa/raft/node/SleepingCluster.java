@@ -5,8 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Status;
-import dev.balsa.raft.node.context.GroupHandle;
-import java.lang.reflect.Field;
+import dev.balsa.raft.node.impl.RunningNode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -47,13 +46,7 @@ public final class SleepingCluster {
 
   /** Fails this replica alone and without a message, which no state machine can do. */
   static void failGroupOne(TestMember member) {
-    try {
-      Field loop = RaftNode.class.getDeclaredField("loop");
-      loop.setAccessible(true);
-      ((GroupHandle) loop.get(member.node())).broke(new IllegalStateException("injected"));
-    } catch (ReflectiveOperationException e) {
-      throw new LinkageError("RaftNode has no field loop", e);
-    }
+    RunningNode.of(member.node()).loop().broke(new IllegalStateException("injected"));
   }
 
   static long sleeping(TestMember member) {

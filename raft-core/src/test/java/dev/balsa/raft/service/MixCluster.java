@@ -4,7 +4,7 @@ package dev.balsa.raft.service;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.admission.CommandAdmission;
-import dev.balsa.raft.node.loop.GroupLoop;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.InputStream;
 import java.lang.reflect.Field;
@@ -129,12 +129,10 @@ final class MixCluster implements AutoCloseable {
   /** Every command then enters the log at once, in the order of its arrival. */
   void switchAdmissionOff() {
     try {
-      Field loop = RaftNode.class.getDeclaredField("loop");
       Field isOff = CommandAdmission.class.getDeclaredField("isOff");
-      loop.setAccessible(true);
       isOff.setAccessible(true);
       for (RaftNode<?> node : nodes) {
-        isOff.setBoolean(((GroupLoop<?>) loop.get(node)).gates().commands, true);
+        isOff.setBoolean(RunningNode.of(node).loop().gates().commands, true);
       }
     } catch (ReflectiveOperationException e) {
       throw new LinkageError("admission has lost its switch", e);

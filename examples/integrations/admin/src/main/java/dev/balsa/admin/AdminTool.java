@@ -57,7 +57,7 @@ import picocli.CommandLine.ScopeType;
     synopsisSubcommandLabel = "COMMAND",
     footer =
         "%nExit status: 0 done, 1 refused, 2 usage error, 3 outcome unknown, 4 replicas differ, 5 to 7 not healthy.")
-public final class AdminTool extends Tool {
+final class AdminTool extends Tool {
 
   @SuppressWarnings("NullAway.Init") // set by picocli
   @CommandLine.Spec

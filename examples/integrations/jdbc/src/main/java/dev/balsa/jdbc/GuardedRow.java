@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.jdbc.dialect.Columns;
 import dev.balsa.jdbc.dialect.SqlTimes;
 import dev.balsa.jdbc.dialect.Violation;
 import java.lang.reflect.InvocationHandler;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.jdbc.dialect.RecordMapper;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import org.jspecify.annotations.NullMarked;

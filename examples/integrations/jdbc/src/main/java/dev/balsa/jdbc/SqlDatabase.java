@@ -11,7 +11,7 @@ import org.jspecify.annotations.NullMarked;
 public class SqlDatabase {
   final Dialect dialect;
 
-  private SqlDatabase(Dialect dialect) {
+  SqlDatabase(Dialect dialect) {
     this.dialect = dialect;
   }
 

@@ -125,4 +125,13 @@ public final class Linearizability {
     }
     return parts;
   }
+
+  /**
+   * The smallest failure that can be found within the budget by leaving out operations; {@code
+   * failure} itself if none is smaller.
+   */
+  public static <S, I, O> Failure<S, I, O> shrink(
+      Model<S, I, O> model, Failure<S, I, O> failure, Budget budget) {
+    return Shrinker.shrink(model, failure, budget);
+  }
 }

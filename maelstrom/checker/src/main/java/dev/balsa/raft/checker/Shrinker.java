@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * linearizable whichever of the removed operations are put back.
  */
 @NullMarked
-public final class Shrinker<S, I, O> {
+final class Shrinker<S, I, O> {
   private static final int BYTES_PER_STATE = 64;
 
   private final Model<S, I, O> model;
@@ -37,7 +37,7 @@ public final class Shrinker<S, I, O> {
   }
 
   /** The smallest failure found within the budget; {@code failure} itself if none is smaller. */
-  public static <S, I, O> Failure<S, I, O> shrink(
+  static <S, I, O> Failure<S, I, O> shrink(
       Model<S, I, O> model, Failure<S, I, O> failure, Budget budget) {
     Shrinker<S, I, O> shrinker = new Shrinker<>(model, failure, budget);
     // Reads go first, because removing them is cheap to verify.

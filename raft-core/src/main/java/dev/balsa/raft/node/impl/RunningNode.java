@@ -88,6 +88,9 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class RunningNode<R> extends RaftNode<R> {
+  /** Every group has level 0, so nothing raises to it. */
+  private static final int LOWEST_RAISE = 1;
+
   private final HostContext context;
 
   private final RunningHost host;
@@ -523,7 +526,7 @@ public final class RunningNode<R> extends RaftNode<R> {
 
   @Override
   public CompletableFuture<Membership> raiseFeatureLevelTo(int level) {
-    if (level < 1 || level > RaftHost.supportedFeatureLevel()) {
+    if (level < LOWEST_RAISE || level > RaftHost.supportedFeatureLevel()) {
       throw new IllegalArgumentException(
           "the feature level must be 1 to %s in this release, but is %s"
               .formatted(RaftHost.supportedFeatureLevel(), level));

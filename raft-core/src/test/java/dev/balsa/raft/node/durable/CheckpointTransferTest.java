@@ -6,14 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.node.CapturedLog;
-import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.Tally;
-import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.TransferSpace;
 import dev.balsa.raft.node.durable.DurableCluster.Peer;
+import dev.balsa.raft.node.impl.RunningHost;
 import java.io.FileInputStream;
 import java.io.IOException;
-import java.lang.reflect.Field;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -193,9 +191,7 @@ class CheckpointTransferTest {
   @Test
   void failedTransferReleasesItsDiskSpace() throws Exception {
     Peer behind = startSlowTransfer();
-    Field context = RaftHost.class.getDeclaredField("context");
-    context.setAccessible(true);
-    TransferSpace space = ((HostContext) context.get(behind.host)).checkpointSpace;
+    TransferSpace space = RunningHost.of(behind.host).context().checkpointSpace;
     assertThat(space.reservedBytes()).isPositive();
     cluster.leader().crash();
     cluster.awaitCaughtUp(behind);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc.dialect;
 
-import dev.balsa.jdbc.RecordMapper;
 import dev.balsa.jdbc.RowMapper;
 import dev.balsa.jdbc.connection.RowList;
 import dev.balsa.raft.query.QueryGuard;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc.sqlite;
 
-import dev.balsa.jdbc.Parameters;
 import dev.balsa.jdbc.dialect.Dialect;
+import dev.balsa.jdbc.dialect.Parameters;
 import dev.balsa.jdbc.dialect.Sql;
 import dev.balsa.jdbc.dialect.SqlText;
 import java.sql.SQLException;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc.sqlite;
 
-import dev.balsa.jdbc.FlywayHistory;
 import dev.balsa.jdbc.dialect.Dialect;
+import dev.balsa.jdbc.dialect.FlywayHistory;
 import dev.balsa.jdbc.dialect.Schema;
 import dev.balsa.jdbc.dialect.ShadowTables;
 import dev.balsa.jdbc.dialect.Sql;

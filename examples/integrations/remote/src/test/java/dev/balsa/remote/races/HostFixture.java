@@ -10,6 +10,7 @@ import dev.balsa.raft.node.RaftHostBuilder;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RaftNodeBuilder;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.impl.RunningHost;
 import dev.balsa.raft.node.sched.RequestGate;
 import dev.balsa.raft.node.threads.HostThreads;
 import dev.balsa.raft.service.TypedGroup;
@@ -19,7 +20,6 @@ import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.raft.wal.sim.SimulatedFileSystem;
 import dev.balsa.remote.races.IdMachine.Add;
 import java.io.IOException;
-import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -157,9 +157,7 @@ final class HostFixture implements NodeListener {
     run.check(end.isDone() && !end.isCompletedExceptionally(), "the host has not stopped cleanly");
     run.check(disk.openFiles() == 0, "files are left open");
     run.check(readyTerms.isEmpty(), "onLeaderLost is missing");
-    Field field = RaftHost.class.getDeclaredField("context");
-    field.setAccessible(true);
-    HostContext context = (HostContext) field.get(host);
+    HostContext context = RunningHost.of(host).context();
     for (RequestGate gate :
         List.of(context.gate, context.localReads, context.indexReads, context.waiters)) {
       run.check(gate.count() == 0 && gate.bytes() == 0, "a gate does not return to zero");

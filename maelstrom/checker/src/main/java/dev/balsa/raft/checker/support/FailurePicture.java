@@ -3,11 +3,11 @@ package dev.balsa.raft.checker.support;
 
 import dev.balsa.raft.checker.Budget;
 import dev.balsa.raft.checker.Failure;
+import dev.balsa.raft.checker.Linearizability;
 import dev.balsa.raft.checker.Model;
 import dev.balsa.raft.checker.Moment;
 import dev.balsa.raft.checker.Operation;
 import dev.balsa.raft.checker.Outcome;
-import dev.balsa.raft.checker.Shrinker;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -121,7 +121,7 @@ public final class FailurePicture {
       Failure<S, I, O> failure,
       Budget budget,
       Function<Operation<I, O>, String> label) {
-    Failure<S, I, O> shrunk = Shrinker.shrink(model, failure, budget);
+    Failure<S, I, O> shrunk = Linearizability.shrink(model, failure, budget);
     return page(shrunk, failure.operations().size() - shrunk.operations().size(), label, List.of());
   }
 

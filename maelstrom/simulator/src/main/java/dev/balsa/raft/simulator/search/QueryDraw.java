@@ -86,7 +86,7 @@ public record QueryDraw<M>(
     return cause instanceof IllegalArgumentException
         && Arrays.stream(cause.getStackTrace())
             .limit(1)
-            .anyMatch(frame -> frame.getClassName().equals("dev.balsa.jdbc.Parameters"))
+            .anyMatch(frame -> frame.getClassName().equals("dev.balsa.jdbc.dialect.Parameters"))
         && !String.valueOf(cause.getMessage()).startsWith("cannot bind");
   }
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.jdbc;
+package dev.balsa.jdbc.dialect;
 
-import dev.balsa.jdbc.dialect.SqlTimes;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.math.MathContext;
@@ -39,9 +38,9 @@ import org.jspecify.annotations.Nullable;
  * @param zone relates local dates and times to instants
  */
 @NullMarked
-record Columns(ResultSet row, ZoneId zone) {
+public record Columns(ResultSet row, ZoneId zone) {
   /** The result if the conversion, or the error for it, is left to the driver. */
-  static final Object UNKNOWN = new Object();
+  public static final Object UNKNOWN = new Object();
 
   private static final Set<Class<?>> LOCAL_TYPES =
       Set.of(LocalDate.class, LocalTime.class, LocalDateTime.class, OffsetDateTime.class);
@@ -60,7 +59,7 @@ record Columns(ResultSet row, ZoneId zone) {
   private static final double JULIAN_DAY_OF_1970 = 2_440_587.5;
   private static final double JULIAN_DAY_OF_10000 = 5_373_484.5;
 
-  @Nullable Object read(int column, Class<?> type) throws SQLException {
+  public @Nullable Object read(int column, Class<?> type) throws SQLException {
     Object stored = row.getObject(column);
     if (stored == null) {
       return null;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.jdbc;
+package dev.balsa.jdbc.dialect;
 
+import dev.balsa.jdbc.RowMapper;
 import dev.balsa.raft.service.Since;
 import dev.balsa.raft.service.shape.Defaults;
 import dev.balsa.raft.service.shape.Shape;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /** Implements {@link RowMapper#of}. Stored commands depend on these rules. Immutable. */
 @NullMarked
 public final class RecordMapper<T> implements RowMapper<T> {
-  static final ClassValue<RecordMapper<?>> BY_TYPE =
+  public static final ClassValue<RecordMapper<?>> BY_TYPE =
       new ClassValue<>() {
         @Override
         protected RecordMapper<?> computeValue(Class<?> type) {

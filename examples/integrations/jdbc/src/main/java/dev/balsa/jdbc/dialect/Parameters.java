@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.jdbc;
+package dev.balsa.jdbc.dialect;
 
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -35,7 +35,7 @@ public final class Parameters {
   /**
    * The rules of a group that has recorded no settings, which may have members of older releases.
    */
-  static @Nullable Object original(@Nullable Object value) {
+  public static @Nullable Object original(@Nullable Object value) {
     if (value == null
         || value instanceof String
         || value instanceof Number
@@ -60,7 +60,7 @@ public final class Parameters {
    *
    * @throws IllegalArgumentException if the database cannot hold the value
    */
-  static @Nullable Object convert(@Nullable Object value, boolean isH2, boolean isStrict) {
+  public static @Nullable Object convert(@Nullable Object value, boolean isH2, boolean isStrict) {
     if (value instanceof Optional<?> optional) {
       return convert(optional.orElse(null), isH2, isStrict);
     } else if (value instanceof Instant instant) {
@@ -81,7 +81,7 @@ public final class Parameters {
     return original(value);
   }
 
-  static boolean isNaN(@Nullable Object value) {
+  public static boolean isNaN(@Nullable Object value) {
     if (value instanceof Optional<?> optional) {
       return isNaN(optional.orElse(null));
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.jdbc;
+package dev.balsa.jdbc.dialect;
 
 import java.math.BigDecimal;
 import java.math.BigInteger;

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.jdbc;
+package dev.balsa.jdbc.dialect;
 
-import dev.balsa.jdbc.dialect.Sql;
-import dev.balsa.jdbc.dialect.SqlText;
 import dev.balsa.raft.service.Migration;
 import java.nio.charset.StandardCharsets;
 import java.sql.ResultSet;
