@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ReplicaConditionTest {
-  private static final Path PAGE = Path.of("../../docs/6-internals/replica-condition.md");
+  private static final Path PAGE = Path.of("../docs/6-internals/replica-condition.md");
 
   private static String row(Limit limit) {
     ReplicaCondition condition = HEALTHY.with(limit, true);

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * factor, which leaves a call every 30 s. {@code -Dday.unscaled=true} runs them at their full size.
  */
 class TableCapacityTest {
-  private static final Path MANUAL = Path.of("../../docs");
+  private static final Path MANUAL = Path.of("../docs");
   private static final boolean IS_UNSCALED = Boolean.getBoolean("day.unscaled");
   private static final Duration STEP = Duration.ofSeconds(IS_UNSCALED ? 1 : 30);
 

@@ -95,8 +95,14 @@ class RocksFaultsTest {
   @Test
   @EnabledOnOs(OS.LINUX)
   @EnabledIfSystemProperty(named = "sun.jnu.encoding", matches = "UTF-8")
-  void aPathMayHaveACharacterBeyondTheBasicPlane() throws Exception {
-    root = Files.createDirectory(root.resolve("home-" + Character.toString(0x1F600)));
+  void aPathWithACharacterBeyondTheBasicPlaneNeedsASymbolicLink() throws Exception {
+    Path parent = root;
+    root = Files.createDirectory(parent.resolve("home-" + Character.toString(0x1F600)));
+    assertThatThrownBy(() -> open(PLAIN))
+        .isInstanceOf(IOException.class)
+        .hasMessageContainingAll(root.toString(), "U+FFFF", "symbolic link");
+
+    root = Files.createSymbolicLink(parent.resolve("home"), root);
     Path checkpoint = fill(PLAIN);
     try (ScriptMachine other = new ScriptMachine(PLAIN).openIn(root.resolve("other"), false)) {
       other.verifyCheckpoint(checkpoint);
