@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Assertions.assertTrue
 import org.junit.jupiter.api.Test
 import org.junit.jupiter.api.assertThrows
 
-/** What docs/3-build/kotlin.md says about Kotlin's types. */
+/** What examples/kotlin/README.md says about Kotlin's types. */
 class KotlinTypesTest {
   data class Plain(val text: String)
 

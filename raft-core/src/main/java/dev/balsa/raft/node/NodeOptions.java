@@ -164,7 +164,7 @@ public final class NodeOptions {
   /**
    * After how many bytes of applied entries, of all groups together, snapshots are taken, at least
    * 1; up to a quarter fewer. A group also waits until its entries have half the bytes of its last
-   * snapshot. Default 64 MiB; see {@code docs/5-reference/configuration.md}.
+   * snapshot. Default 64 MiB; see {@code docs/5-reference/settings.md}.
    */
   public long snapshotEveryBytes() {
     return values.snapshotEveryBytes;

@@ -71,7 +71,7 @@ class ApiListTest {
 
   @Test
   void theManualIntroducesTheRecommendedTypes() throws IOException {
-    assertIntroducesRecommended(matches("(?m)^\\|`(\\w+)`\\|", read("docs/5-reference/api.md")));
+    assertIntroducesRecommended(matches("(?m)^\\|`(\\w+)`\\|", read("docs/5-reference/embedding.md")));
   }
 
   @Test

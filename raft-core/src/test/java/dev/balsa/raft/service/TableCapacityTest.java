@@ -42,7 +42,7 @@ class TableCapacityTest {
   private final Random random = new Random(1);
 
   @ParameterizedTest
-  @CsvSource({"100, 128, 4-operate/deployment.md", "1000, 1024, 5-reference/configuration.md"})
+  @CsvSource({"100, 128, 4-operate/deployment.md", "1000, 1024, 5-reference/settings.md"})
   @Tag("slow")
   void aDayOfKeys(int perSecond, long mebibytes, String page) {
     assertThat(MANUAL.resolve(page)).content().contains("--max-bytes " + mebibytes + "MiB");

@@ -6,7 +6,7 @@ import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.service.Versioned;
 import java.util.List;
 
-/** The example of migration files in docs/3-build/sql-import.md. */
+/** The example of migration files in docs/3-build/sql-libraries.md. */
 class FiledUsers extends JdbcMachine<String, Long> implements Versioned {
   static final MigrationFiles FILES = MigrationFiles.load(FiledUsers.class, "db/migration");
 

@@ -91,7 +91,7 @@ class HaproxyTest extends RemoteFixture {
   }
 
   private void startProxy() throws IOException {
-    String manual = Files.readString(Path.of("../../../docs/3-build/proxies.md")).replace("\r", "");
+    String manual = Files.readString(Path.of("../../../docs/3-build/remote.md")).replace("\r", "");
     String config = manual.split("```haproxy\n", -1)[1].split("```", -1)[0];
     config = config.replace("bind :7200", "bind " + front);
     for (int id = 1; id <= 3; id++) {

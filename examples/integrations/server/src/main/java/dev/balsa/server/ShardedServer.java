@@ -144,7 +144,7 @@ public final class ShardedServer<C, R, M extends TypedMachine<C, R>> implements 
       return this;
     }
 
-    /** Records a span for each local and remote call; see {@code docs/4-operate/tracing.md}. */
+    /** Records a span for each local and remote call; see {@code docs/4-operate/monitoring.md}. */
     public Builder<C, R, M> tracer(CallTracer tracer) {
       Objects.requireNonNull(tracer, "tracer");
       return host(host -> host.options(options -> options.tracer(tracer)));

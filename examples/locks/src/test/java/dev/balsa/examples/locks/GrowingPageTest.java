@@ -19,7 +19,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the shell blocks of docs/4-operate/growing.md and docs/4-operate/operating-shards.md, after
+ * Runs the shell blocks of docs/4-operate/growing.md and docs/4-operate/growing.md, after
  * those that deploy the service.
  */
 @Tag("slow")

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the code of docs/3-build/leadership.md. */
+/** Runs the code of docs/3-build/requests.md. */
 @Tag("slow")
 @Timeout(300)
 @SuppressWarnings("FutureReturnValueIgnored") // the next round repeats a refused release

@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The next release of {@link Locks}, for docs/3-build/version-guards.md. It shares no class with
+ * The next release of {@link Locks}, for docs/3-build/changing-records.md. It shares no class with
  * it.
  */
 class LocksV2 extends TypedStateMachine<LocksV2.Command, Long, LocksV2.State>

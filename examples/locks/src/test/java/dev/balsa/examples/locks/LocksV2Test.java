@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The upgrade of docs/3-build/version-guards.md. */
+/** The upgrade of docs/3-build/changing-records.md. */
 class LocksV2Test {
   @SuppressWarnings("unchecked") // the two releases have different classes
   private static Supplier<TypedStateMachine<Command, Long, ?>> release(Supplier<?> code) {

@@ -114,7 +114,7 @@ class TestingPagesTest {
             .failOnWarnings();
 
     String message = assertThrows(SimulationFailure.class, simulation::check).getMessage();
-    assertThat(Files.readAllLines(Path.of("../../docs/3-build/simulation.md")))
+    assertThat(Files.readAllLines(Path.of("../../docs/3-build/test-kit.md")))
         .containsSequence(message.replace('\\', '/').lines().toList());
   }
 }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.NullMarked;
  *
  * <p>Lease reads are linearizable only while every member's monotonic clock runs at the rate of
  * real time, within {@code maxClockDrift}. A clock that stops or jumps breaks that; see
- * docs/3-build/lease-reads.md.
+ * docs/3-build/requests.md.
  *
  * @param lengthNanos for how long a leader serves reads alone after it sent heartbeats that a
  *     quorum answered. At most 10 seconds; zero turns lease reads off

@@ -42,7 +42,7 @@ final class ReplicaNotices {
     unconfirmedByHosts.forEach(
         (hosts, shards) ->
             notices.add(
-                "%s: no calls are taken on %s until the catalog or a confirmed leader has confirmed the placement after the restart; if this lasts, give the catalog a quorum (see docs/4-operate/operating-shards.md#after-a-restart)"
+                "%s: no calls are taken on %s until the catalog or a confirmed leader has confirmed the placement after the restart; if this lasts, give the catalog a quorum (see docs/4-operate/growing.md#after-a-restart)"
                     .formatted(Step.named("shard", shards), Step.named("host", hosts))));
     notices.addAll(BuildRules.notices(service.views()));
     if (!groupsAhead.isEmpty()) {

@@ -382,7 +382,7 @@ public final class GroupHealth {
           new Refusal(
               Refusal.Reason.RESTORING,
               leader,
-              "shard %s may have been moved or recovered while this replica was stopped, and neither the catalog nor a confirmed leader has confirmed its placement since; use another host, or give the catalog a quorum that this host can reach (see docs/4-operate/operating-shards.md#after-a-restart)"
+              "shard %s may have been moved or recovered while this replica was stopped, and neither the catalog nor a confirmed leader has confirmed its placement since; use another host, or give the catalog a quorum that this host can reach (see docs/4-operate/growing.md#after-a-restart)"
                   .formatted(id));
       case NOT_FOUNDED ->
           new Refusal(

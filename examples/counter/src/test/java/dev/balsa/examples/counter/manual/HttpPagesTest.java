@@ -44,7 +44,7 @@ class HttpPagesTest extends HttpFixture {
             run(
                 "curl localhost:%s/commands/Change --json '{\"cents\": -1}' -H Idempotency-Key:a"
                     .formatted(port)))
-        .isEqualToIgnoringWhitespace(block("docs/5-reference/http.md", "overdrawn"));
+        .isEqualToIgnoringWhitespace(block("docs/3-build/other-languages.md", "overdrawn"));
   }
 
   @Test
@@ -160,7 +160,7 @@ class HttpPagesTest extends HttpFixture {
   /** Returns its port. It tries the members in this order. */
   private int startNginx(int... members) throws Exception {
     int front = FreePorts.port();
-    String site = block("docs/3-build/proxies.md", "proxy_pass");
+    String site = block("docs/3-build/remote.md", "proxy_pass");
     site = site.replace("listen 7500", "listen 127.0.0.1:" + front);
     for (int i = 0; i < members.length; i++) {
       site = site.replace("host" + (i + 1) + ":7501", "127.0.0.1:" + members[i]);
