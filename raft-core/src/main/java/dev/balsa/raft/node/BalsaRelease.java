@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * that the build has not recorded is {@code unknown}. If Balsa's jars differ in a part, it has all
  * their values, joined by {@code +}. Immutable.
  *
+ * <p>Each jar records its release in {@code META-INF/balsa-release.txt}. If you merge Balsa's jars
+ * into one, keep one copy of that file, or the release is shown as {@code (not packaged)}.
+ *
  * @param version the Maven version, which all previews share
  * @param preview the preview's number
  * @param commit the first 12 digits of the git commit

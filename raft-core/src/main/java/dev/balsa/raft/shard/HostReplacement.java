@@ -27,6 +27,15 @@ import org.slf4j.LoggerFactory;
  * replicas by ordinary moves, and gives its vote in the catalog to another host. Nothing is stored,
  * so no further step begins once the host answers.
  *
+ * <p>Targets are chosen as for a drain, but their replica of the catalog must be healthy. A move
+ * makes progress while its target receives or applies anything, which a target reports only if it
+ * has the option too. The time allowed without progress starts at {@code replaceAfter} and doubles
+ * with each attempt for that shard, so that a database that opens slowly is moved in the end.
+ *
+ * <p>The leader cancels neither a move of a drain nor one that it has seen an operator start. The
+ * catalog does not record who started a move, so a new leader treats an earlier move as a
+ * replacement if its source has been silent for {@code replaceAfter}.
+ *
  * <p><b>Threads.</b> A step of the {@link Dispatcher}.
  */
 @NullMarked

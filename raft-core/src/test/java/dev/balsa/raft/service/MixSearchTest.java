@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Admission harms no caller that arrival order would serve; see {@link MixSearch}. */
 @Timeout(1200)
 class MixSearchTest {
-  /** The share of fresh mixes that may fail, as overload.md states it. */
+  /** The share of fresh mixes that may fail, as admission.md states it. */
   private static final double ACCEPTED_RATE = 0.03;
 
   /** In each, the release 9a140618 lets a front end's calls fail. */
