@@ -26,6 +26,7 @@ class RunbookTest {
             Stream.concat(
                     NAMES.stream(),
                     Stream.of(
+                        "Before you begin",
                         "Slow calls",
                         "Replicated time is ahead",
                         "Undo a bad command",

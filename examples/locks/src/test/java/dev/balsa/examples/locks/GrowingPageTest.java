@@ -18,10 +18,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Runs the shell blocks of docs/4-operate/growing.md and docs/4-operate/growing.md, after
- * those that deploy the service.
- */
+/** Runs the shell blocks of docs/4-operate/growing.md, after those that deploy the service. */
 @Tag("slow")
 @Timeout(1200)
 @EnabledOnOs({OS.LINUX, OS.MAC})
@@ -36,7 +33,6 @@ class GrowingPageTest {
             .deployAndRun(
                 "java TlsClient 127.0.0.1:7201\n"
                     + blocks(page("growing.md"), "sh")
-                    + blocks(page("operating-shards.md"), "sh")
                     + "admin status\n");
     List<String> holders =
         Pattern.compile("(?m)^token \\d+, holder (\\d+)$")
@@ -55,7 +51,7 @@ class GrowingPageTest {
   @Test
   void theRuleFiresForAnOldOrMissingBackup() throws Exception {
     assumeTrue(isInstalled("promtool"), "needs promtool");
-    Files.writeString(directory.resolve("rules.yml"), blocks(page("operating-shards.md"), "yaml"));
+    Files.writeString(directory.resolve("rules.yml"), blocks(page("growing.md"), "yaml"));
     Files.writeString(
         directory.resolve("test.yml"),
         """

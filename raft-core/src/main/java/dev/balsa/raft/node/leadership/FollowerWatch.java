@@ -23,6 +23,17 @@ import org.slf4j.LoggerFactory;
  * Finds the followers that do not answer this leader, or that answer and store nothing. It only
  * observes: it sends no message, and does not wake a sleeping group.
  *
+ * <p>A follower counts as replicating while it answers, and has all entries, acknowledges further
+ * ones, or receives the bytes of a snapshot. So a steady lag and a long transfer are healthy. The
+ * check has these limits:
+ *
+ * <ul>
+ *   <li>A follower that needs a snapshot is reported only once it has requested one.
+ *   <li>A path that drops large packets shows only once the leader sends one.
+ *   <li>A fault between two followers shows only when one of them leads.
+ *   <li>The blocked loop of a group's only member shows in its readiness probe alone.
+ * </ul>
+ *
  * <p><b>Threads.</b> The loop's, except for {@link #faults}. Times are in ticks.
  */
 @NullMarked
