@@ -44,7 +44,7 @@ class HttpPagesTest extends HttpFixture {
             run(
                 "curl localhost:%s/commands/Change --json '{\"cents\": -1}' -H Idempotency-Key:a"
                     .formatted(port)))
-        .isEqualToIgnoringWhitespace(block("docs/3-build/other-languages.md", "overdrawn"));
+        .isEqualToIgnoringWhitespace(block(LANGUAGES, "Unprocessable Entity"));
   }
 
   @Test
