@@ -15,6 +15,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The first members of a cluster: who they are and where they listen for each other.
@@ -26,6 +28,9 @@ import java.util.function.UnaryOperator;
  * validates and normalizes the addresses when it founds a cluster with them.
  */
 public final class Members {
+  /** Only a comma before the next id separates, because a transport's address may contain one. */
+  private static final Pattern SEPARATOR = Pattern.compile("\\s*,\\s*(?=\\d+\\s*=)");
+
   private final List<Member> members;
 
   /** The addresses exactly as they were given, by id. The cluster id is a hash of these. */
@@ -39,12 +44,13 @@ public final class Members {
   /**
    * Members by their ids and addresses.
    *
-   * @param members each as {@code id=host:port}, the id a positive decimal number
+   * @param members each as {@code id=host:port}, the id a positive decimal number. One string may
+   *     list several, separated by commas, as the setting {@code members} does
    * @throws IllegalArgumentException naming the one that is not of this form, or named twice
    */
   public static Members of(String... members) {
     Members all = none();
-    for (String text : members) {
+    for (String text : Stream.of(members).flatMap(SEPARATOR::splitAsStream).toList()) {
       int at = text.indexOf('=');
       if (at <= 0 || at == text.length() - 1) {
         throw new IllegalArgumentException("not a member, id=host:port is expected: " + text);

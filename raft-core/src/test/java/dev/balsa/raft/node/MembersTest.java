@@ -57,6 +57,18 @@ class MembersTest {
   }
 
   @Test
+  void takesTheCommaListOfTheSetting() {
+    Members separate = Members.of("1=a:1", "2=b:1", "3=c:1");
+    for (String list : List.of("1=a:1,2=b:1,3=c:1", "1=a:1 , 2=b:1, 3=c:1")) {
+      assertThat(Members.of(list).addresses()).isEqualTo(separate.addresses());
+      assertThat(Members.of(list).clusterId("")).isEqualTo(separate.clusterId(""));
+    }
+    assertThat(Members.of("1=a:1,b:1").addresses()).containsExactly(Map.entry(1L, "a:1,b:1"));
+    assertThatThrownBy(() -> Members.of("1=a:1,1=b:1")).hasMessageContaining("named twice");
+    assertThatThrownBy(() -> Members.of("")).hasMessageContaining("id=host:port");
+  }
+
+  @Test
   void keepsANoteBesideTheAddress() {
     Members members = Members.none().and(7, "a:1", "name\nand more");
     Member member = members.membership().member(7);
