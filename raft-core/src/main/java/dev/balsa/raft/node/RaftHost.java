@@ -190,7 +190,7 @@ public abstract sealed class RaftHost implements AutoCloseable permits RunningHo
   /**
    * Asks all known hosts for their replicas of a group that has lost its quorum, and plans its
    * recovery. Changes nothing, and takes up to a request timeout. Some group must run on this host,
-   * but not that one. For a shard, use {@code Shards.planRecovery}.
+   * which may be another one. For a shard, use {@code Shards.planRecovery}.
    *
    * <p>Fails with {@link RefusedException} if the group has a quorum, or no running replica with a
    * state. A source with a corrupt entry counts up to the entry before it.

@@ -71,7 +71,9 @@ class ApiListTest {
 
   @Test
   void theManualIntroducesTheRecommendedTypes() throws IOException {
-    assertIntroducesRecommended(matches("(?m)^\\|`(\\w+)`\\|", read("docs/5-reference/embedding.md")));
+    String page = read("docs/5-reference/embedding.md");
+    String types = page.substring(page.indexOf("## The types that matter"));
+    assertIntroducesRecommended(matches("(?m)^\\|`(\\w+)`\\|", types));
   }
 
   @Test

@@ -56,7 +56,8 @@ class OperatingPageTest {
             .join(seed) // asked only until this node is a member
             .startWith(new Locks(), TypedGroup::of);
     try (var node = joiner.node()) {
-      leader.changeMembership(MembershipChange.none().addLearner(Member.of(4, address))).get();
+      var change = MembershipChange.none().addLearner(Member.of(4, address));
+      leader.requestMembershipChange(change).get();
       awaitSettled(leader, node);
       node.readIndex().get();
       await(() -> tryPromote(leader));

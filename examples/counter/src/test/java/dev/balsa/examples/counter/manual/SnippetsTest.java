@@ -35,10 +35,13 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>A page that names a Kotlin file has its Kotlin blocks checked too. {@code .ci/kotlin} compiles
  * those files.
  *
- * <p>The blocks of {@link #RECIPE} are JUnit classes, which {@code .ci/release check} runs.
+ * <p>The blocks of {@link #PROJECTS} form Maven projects, which {@code .ci/release check} runs.
  */
 class SnippetsTest {
-  private static final Path RECIPE = Page.ROOT.resolve("docs/5-reference/contract-tests.md");
+  private static final List<Path> PROJECTS =
+      List.of(
+          Page.ROOT.resolve("docs/1-start/embed.md"),
+          Page.ROOT.resolve("docs/5-reference/contract-tests.md"));
   private static final Pattern LOOPBACK = Pattern.compile("127\\.0\\.0\\.1:\\d+");
   private static final Pattern MODULE = Pattern.compile("<module>(.*?)</module>");
 
@@ -123,12 +126,15 @@ class SnippetsTest {
 
   private static List<Page> pages() throws IOException {
     List<Page> pages = new ArrayList<>(List.of(Page.read("README.md")));
+    pages.add(Page.read("examples/kotlin/README.md"));
     pages.add(Page.read("examples/ledger/README.md"));
+    pages.add(Page.read("examples/locks/docs/change-feed.md"));
+    pages.add(Page.read("examples/locks/docs/outbox.md"));
     pages.add(Page.read("maelstrom/README.md"));
     pages.add(Page.read("raft-core/SHARED-STATE.md"));
     for (String folder : List.of("docs", "examples/kv/docs", "maelstrom/traceability")) {
       for (Path file : files(Page.ROOT.resolve(folder), ".md")) {
-        if (!file.equals(RECIPE)) {
+        if (!PROJECTS.contains(file)) {
           pages.add(Page.read(Page.ROOT.relativize(file).toString()));
         }
       }
