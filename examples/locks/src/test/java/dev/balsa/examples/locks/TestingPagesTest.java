@@ -21,7 +21,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The examples of docs/3-build/test-kit.md and simulation.md. */
+/** The examples of docs/3-build/test-kit.md. */
 @Tag("slow")
 class TestingPagesTest {
   @Test
