@@ -88,6 +88,7 @@ groups:
           description: "Run balsa-admin status, and do what it says."
           runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#host-down"
 
+      # Other alerts wait until a problem has lasted, so they can miss a host that keeps restarting.
       - alert: BalsaHostRestarting
         expr: (changes(up[30m]) >= 6 or resets(balsa_turns_total[30m]) >= 3) and up and on (job) job:balsa_known:group
         labels: {severity: warning}
@@ -466,6 +467,7 @@ groups:
           runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#heap"
 
       # One host with a slow clock sees a lead too, so this needs a majority.
+      # It therefore misses shards that are ahead on only a minority of the hosts.
       - alert: BalsaReplicatedTimeAhead
         expr: |
           count by (job) (balsa_replicated_time_lead_seconds >= 60)

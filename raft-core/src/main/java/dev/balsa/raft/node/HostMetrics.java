@@ -155,7 +155,12 @@ public final class HostMetrics {
   /** Queries that threw an exception. */
   public final Counter queryExceptions;
 
-  /** Latency of served calls, without waiting reads, in nanoseconds. */
+  /**
+   * Latency of served calls, without waiting reads, in nanoseconds.
+   *
+   * <p>It can miss a GC pause, because a paused host cannot time the calls that it has not read
+   * yet.
+   */
   public final Histogram callNanos;
 
   /** The time that each report has run beside the commands, in nanoseconds. */
@@ -291,7 +296,14 @@ public final class HostMetrics {
   /** How long the state machine took for a batch, in nanoseconds. */
   public final Histogram applyNanos;
 
-  /** How long this host's commands have waited in their caller's line, in nanoseconds. */
+  /**
+   * How long this host's commands have waited in their caller's line, in nanoseconds.
+   *
+   * <p>A flood lengthens this phase. A slow disk, a slow link or an election lengthens {@code
+   * phaseCommitNanos}, and a costly command or query lengthens {@code phaseApplyNanos}. Once
+   * commands queue up, any cause lengthens this phase too. So use the phases only to confirm a
+   * cause that the runbook's table of slow calls has found.
+   */
   public final Histogram phaseLineNanos;
 
   /**

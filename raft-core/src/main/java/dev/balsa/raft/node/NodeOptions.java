@@ -340,6 +340,13 @@ public final class NodeOptions {
    * the host's replicas move to other hosts. Set the same value on all hosts, well above the time
    * that a restart takes. It needs {@code preVote} and {@code checkQuorum}. From 3 election
    * timeouts to 365 days; default zero, for never.
+   *
+   * <p>A leader that lacks this option replaces no host. With shards, that is the catalog's leader.
+   *
+   * <p>Three voters and a spare need four hosts, and a write waits for two of three. They survive
+   * two failed voters only if the swap came between the failures. Five voters need five hosts, and
+   * a write waits for three of five, but they survive two failures at once. Five voters can have a
+   * spare too.
    */
   public Duration replaceAfter() {
     return values.replaceAfter;

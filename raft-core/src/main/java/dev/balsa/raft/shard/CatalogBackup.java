@@ -34,6 +34,9 @@ import org.jspecify.annotations.NullMarked;
 /**
  * The catalog's part of a backup, and the placement that a new cluster derives from it.
  *
+ * <p>A restored cluster places its shards before it knows the zones, and all its founders vote in
+ * the catalog. So it may need a rebalance or a resize before it survives the loss of a zone.
+ *
  * <p><b>Threads.</b> Any.
  */
 @NullMarked

@@ -235,6 +235,9 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
   /**
    * This host's replicas that cannot start, or have failed, halted or stopped, each with one line
    * that says which; ascending by shard. Normally empty. Does not block.
+   *
+   * <p>The host retries a failed start every 2 s, or with pauses of up to 16 s after a storage
+   * fault.
    */
   public Map<Long, String> localProblems() {
     return replicas.problems();
@@ -330,6 +333,11 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
    * the shard must be reachable. Completes when the target votes and the source is removed, after
    * waiting up to a request timeout for a reachable source to delete its replica. A shard has one
    * move at a time.
+   *
+   * <p>It never removes a healthy replica while an unhealthy one would remain. A replica is
+   * unhealthy if it has halted or failed, differs from the others, is under repair, lacks disk
+   * space or lags far behind. A move that has already begun then waits, and names that replica in
+   * the shard's {@code problem()}.
    */
   public CompletableFuture<ShardInfo> move(long shard, long from, long to) {
     return administration.move(new Change.Move(shard, from, to));

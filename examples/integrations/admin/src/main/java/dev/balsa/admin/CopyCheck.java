@@ -22,6 +22,9 @@ import org.jspecify.annotations.NullMarked;
  * Keeps a command that is meant for a copy of a host from changing the original service. A copy
  * knows the original's addresses and has its ids, so discovery leads the tool there. Addresses
  * prove nothing, because tunnels and load balancers give one process several.
+ *
+ * <p>The tool refuses a change when it finds both the copy and the original. It cannot check hosts
+ * that it does not reach.
  */
 @NullMarked
 final class CopyCheck {

@@ -150,6 +150,9 @@ public final class StoppedMember {
    * replaces. The arguments, the disk space and the other exceptions are those of {@link
    * #rewind(TypedMachine, Path, long, Path)}; it also stores each result there while it works.
    *
+   * <p>It replays the log twice, first as it happened and then without those commands. A client
+   * that retries a removed command gets an unknown outcome with the reason {@code SKIPPED}.
+   *
    * @throws dev.balsa.raft.backup.BackupException also if {@code apply} ran no command at one of
    *     the indexes, or a version raise ends differently. Unless the options accept it, also if the
    *     log ends in unconfirmed commands, or a command that had succeeded is now rejected

@@ -34,6 +34,10 @@ import org.slf4j.LoggerFactory;
  *   <li>The blocked loop of a group's only member shows in its readiness probe alone.
  * </ul>
  *
+ * <p>A follower is reported after about 5 election timeouts of silence, or after about 20 in which
+ * it answers and stores nothing. So a very slow link is reported too, if it delays the heartbeats
+ * or one append for that long. After a silence, an answer alone does not clear the report.
+ *
  * <p><b>Threads.</b> The loop's, except for {@link #faults}. Times are in ticks.
  */
 @NullMarked

@@ -44,6 +44,10 @@ import org.jspecify.annotations.Nullable;
  * confirmed as soon as there is a leader. They keep their places in the group's gates, which bound
  * them. A peer's forwarded calls do not wait: that peer has checked its own placement.
  *
+ * <p>Local reads wait too, and so do calls on the node that {@code onStart} receives. An
+ * unconfirmed leader gets no {@code onLeaderReady}, and runs no deadline. A backup of one shard
+ * first waits a request timeout for the catalog, and then holds what the unconfirmed replicas have.
+ *
  * <p><b>Threads.</b> The loop's, except for {@link #isOverdue}. Times are in ticks.
  */
 @NullMarked

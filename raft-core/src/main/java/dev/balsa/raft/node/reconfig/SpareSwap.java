@@ -34,6 +34,10 @@ import org.slf4j.LoggerFactory;
  * voters stays. It passes the same checks as a user's, by which a majority of the old voters must
  * answer. They are a majority of the new voters too, even if the spare dies.
  *
+ * <p>A swap begins up to two election timeouts after that time has passed. It must not make the
+ * group less safe against the loss of a zone. For example, with voters in zones A, B and C, a spare
+ * in A cannot replace the voter in C, because the loss of A would then stop the group.
+ *
  * <p><b>Threads.</b> The loop's, except for {@link #outlook}. Times are in ticks.
  */
 @NullMarked

@@ -10,6 +10,9 @@ import dev.balsa.raft.node.storage.LogBudget;
  * When one group's next snapshot is due: after so many entries or bytes, if they are worth it, when
  * the disk runs out of space, or to retry one that failed.
  *
+ * <p>A failed snapshot is retried at least every 60 election timeouts, and at once when a full disk
+ * has space again.
+ *
  * <p><b>Threads.</b> The loop's alone.
  */
 final class SnapshotSchedule {

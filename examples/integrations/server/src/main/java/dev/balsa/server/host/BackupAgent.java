@@ -25,6 +25,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Backs up one member whenever that is due.
  *
+ * <p>After a failure, such as a lack of disk space, it pauses for 5 s. The pause doubles with each
+ * further failure, up to the backup interval or an hour, whichever is shorter.
+ *
  * <p><b>Threads.</b> One calls {@link #poll}, which blocks. Any may read the metrics, which never
  * touch a disk.
  */
