@@ -77,7 +77,13 @@ public record StateCheck(long index, List<Replica> replicas) {
       long bytes,
       String detail) {}
 
-  /** Sums up the replicas' outcomes. */
+  /**
+   * Sums up the replicas' outcomes.
+   *
+   * <p>During a deploy, a replica is compared only with those that support the same application
+   * version. The verdict is then {@code EQUAL} only if each release runs on at least two members,
+   * and all have the same hashes.
+   */
   public Verdict verdict() {
     if (!oddMembers().isEmpty()) {
       return Verdict.DIVERGED;

@@ -29,6 +29,11 @@ public interface RowMapper<T> {
    * exactly, fails the query with an {@link IllegalStateException}. The mapper is cached, and safe
    * for any thread.
    *
+   * <p>The result is the same in every locale and time zone, and the record need not be public. A
+   * date with a time does not fit a {@code LocalDate}, and 2 does not fit a {@code boolean}. {@code
+   * LocalDate}, {@code LocalTime} and {@code LocalDateTime} read ISO text or H2's own types, but no
+   * numbers.
+   *
    * @throws IllegalArgumentException if the record's module does not let {@code dev.balsa.jdbc}
    *     call its constructor
    */

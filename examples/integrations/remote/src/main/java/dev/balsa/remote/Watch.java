@@ -34,6 +34,9 @@ import org.jspecify.annotations.Nullable;
  * call's future, or completing it as {@link CompletableFuture#orTimeout} does, ends the call and
  * loses no answer.
  *
+ * <p>The serving replica confirms every one to two minutes that it is still current. In between, an
+ * idle group can sleep.
+ *
  * <p><b>Threads.</b> Safe for any thread. Futures complete on the client's thread, so their
  * callbacks must not block.
  *

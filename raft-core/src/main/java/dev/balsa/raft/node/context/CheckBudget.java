@@ -12,6 +12,9 @@ import org.jspecify.annotations.NullMarked;
  * <p>Every hash adds to the pause, also one for another leader. But the next start is fixed when
  * this host's own check ends, or the other leaders could postpone it forever.
  *
+ * <p>After a hash, the host pauses for 100 times as long as that took. With the default interval,
+ * its early checks are also at least 2 s apart.
+ *
  * <p><b>Threads.</b> Any. Times are in nanoseconds.
  */
 @NullMarked

@@ -19,6 +19,10 @@ import org.slf4j.LoggerFactory;
  * <p>A check waits for a snapshot before its entry is proposed, and a snapshot waits on the loop,
  * so commands never wait. Both waits are bounded.
  *
+ * <p>Each waits for at most 60 election timeouts. A snapshot then cancels the hash, and the check
+ * starts again. One that is needed for disk space, a repair or a peer's catch-up cancels it at
+ * once. If a member stays busy through three retries of a check, the verdict is {@code INCOMPLETE}.
+ *
  * <p><b>Threads.</b> Any, but the methods that take the current tick are the loop's.
  */
 @NullMarked

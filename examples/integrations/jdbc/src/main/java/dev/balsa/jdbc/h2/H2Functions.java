@@ -77,7 +77,12 @@ public final class H2Functions {
           "LINK_SCHEMA",
           "COMPRESS");
 
-  /** Functions and date fields that use the JVM's default locale. */
+  /**
+   * Functions and date fields that use the JVM's default locale.
+   *
+   * <p>{@code DOW} and unusual spellings such as {@code N'WEEK'} depend on the locale too. They are
+   * not refused, because a log may already hold such commands, which must apply as before.
+   */
   private static final Set<String> BY_LOCALE =
       Set.of(
           "TO_CHAR", "WEEK", "WEEK_YEAR", "DAY_OF_WEEK", "DAYOFWEEK", "WW", "WK", "SQL_TSI_WEEK");

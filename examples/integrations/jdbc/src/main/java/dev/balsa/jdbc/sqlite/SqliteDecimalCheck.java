@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds a BigDecimal that a write would turn into the text of another number. It is bound as a
  * double, and stored commands depend on that. Not thread-safe.
+ *
+ * <p>It finds a text column, a {@code CAST} and a concatenation. A command with such a write is
+ * rejected. In {@code onTime}, which cannot be rejected, the value is bound as its plain string.
  */
 @NullMarked
 public final class SqliteDecimalCheck {
