@@ -30,8 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The disk bound of docs/5-reference/settings.md, and recovery from a full disk, through a
- * host.
+ * The disk bound of docs/5-reference/settings.md, and recovery from a full disk, through a host.
  */
 class DiskUsageTest {
   private static final int SEGMENT = 64 << 10;
