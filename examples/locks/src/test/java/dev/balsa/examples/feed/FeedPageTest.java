@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the code of examples/locks/docs/change-feed.md. */
+/** Runs the code of this example's page change-feed.md. */
 @Tag("slow")
 @Timeout(300)
 class FeedPageTest {

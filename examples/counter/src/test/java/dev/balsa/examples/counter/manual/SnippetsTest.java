@@ -128,11 +128,10 @@ class SnippetsTest {
     List<Page> pages = new ArrayList<>(List.of(Page.read("README.md")));
     pages.add(Page.read("examples/kotlin/README.md"));
     pages.add(Page.read("examples/ledger/README.md"));
-    pages.add(Page.read("examples/locks/docs/change-feed.md"));
-    pages.add(Page.read("examples/locks/docs/outbox.md"));
     pages.add(Page.read("maelstrom/README.md"));
     pages.add(Page.read("raft-core/SHARED-STATE.md"));
-    for (String folder : List.of("docs", "examples/kv/docs", "maelstrom/traceability")) {
+    for (String folder :
+        List.of("docs", "examples/kv/docs", "examples/locks/docs", "maelstrom/traceability")) {
       for (Path file : files(Page.ROOT.resolve(folder), ".md")) {
         if (!PROJECTS.contains(file)) {
           pages.add(Page.read(Page.ROOT.relativize(file).toString()));
