@@ -7,6 +7,7 @@ import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.node.impl.RunningNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -348,6 +349,27 @@ class ApplyOverloadTest {
     slow.run(3000);
     await(session.propose(0L), 1);
     await(ordered.propose(0L), 1);
+  }
+
+  @Test
+  void theWatchdogsProbesDoNotGetALoneCallerRefused() {
+    var handle = slow.handle(leader);
+    CompletableFuture<?> last = CompletableFuture.completedFuture(null);
+    for (int i = 0; i < 4; i++) {
+      last =
+          last.thenCompose(
+              _ ->
+                  handle.readLocally(
+                      _ -> {
+                        // As queries of 3 s each, ten probes would exceed the normal wait.
+                        for (int probe = 0; probe < 10; probe++) {
+                          RunningNode.of(handle.node()).probeApplyWorker();
+                        }
+                        return SlowGroup.spend(3000);
+                      }));
+    }
+    count(last);
+    assertAllSucceedWithin(60);
   }
 
   @Test

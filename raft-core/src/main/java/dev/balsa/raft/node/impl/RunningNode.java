@@ -352,6 +352,14 @@ public final class RunningNode<R> extends RaftNode<R> {
         Calls.Kind.QUERY, query, query(Use.LOCAL_READ, loop.gates().localReads, 0, query));
   }
 
+  /**
+   * Queues an empty local read, whose wait reveals a blocked apply worker. It is not admitted as a
+   * query: it would count at the cost of the slow query ahead of it, and get a lone caller refused.
+   */
+  public void probeApplyWorker() {
+    var _ = readAt(Use.LOCAL_READ, loop.gates().localReads, 0, index -> index, false, newFuture());
+  }
+
   @Override
   public <T> CompletableFuture<T> readAtLeast(long index, Supplier<T> query) {
     if (index < 0) {

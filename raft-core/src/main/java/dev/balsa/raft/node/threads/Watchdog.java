@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.threads;
 
-import dev.balsa.raft.health.Calls;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.impl.RunningHost;
+import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.node.sched.ApplySteps;
 import dev.balsa.raft.node.sched.LoadProgress;
 import java.time.Duration;
@@ -193,11 +193,10 @@ final class Watchdog {
    * host's readiness; the highest id is the catalog's, if there are shards.
    */
   private void probeApplyWorker() {
-    var _ =
-        host.runningGroups().stream()
-            .max(Long::compare)
-            .flatMap(host::find)
-            .map(node -> node.readLocally(Calls.uncounted(() -> true)));
+    host.runningGroups().stream()
+        .max(Long::compare)
+        .flatMap(host::find)
+        .ifPresent(node -> RunningNode.of(node).probeApplyWorker());
   }
 
   private static Throwable stackOf(Thread thread) {
