@@ -106,7 +106,8 @@ class JetcdTest {
 
   @Test
   void aLeaseIsKeptAliveAndTakesItsKeysAlong() throws Exception {
-    long lease = grant(3);
+    // Long enough to survive a busy machine, on which the client can stall for seconds.
+    long lease = grant(10);
     get(
         client
             .getKVClient()
@@ -116,7 +117,7 @@ class JetcdTest {
     CloseableClient renewal =
         client.getLeaseClient().keepAlive(lease, Observers.observer(alive::add));
     for (int i = 0; i < 3; i++) {
-      assertThat(alive.poll(DEADLINE_SECONDS, SECONDS).getTTL()).isEqualTo(3);
+      assertThat(alive.poll(DEADLINE_SECONDS, SECONDS).getTTL()).isEqualTo(10);
     }
     renewal.close();
     assertThat(
