@@ -112,14 +112,27 @@ public final class Operator<R> {
     private void requireKept(Membership result) {
       Entry entry = world.checkers().committed().entry(result.id().index());
       boolean isHalfway = result.isJoint() && result.autoLeave();
-      if (entry == null
-          || !entry.id().equals(result.id())
-          || isHalfway
-          || !unrepaired(result.voters()).equals(unrepaired(voters))) {
+      boolean isKept = entry == null ? isCommittedOnDisks(result) : entry.id().equals(result.id());
+      if (!isKept || isHalfway || !unrepaired(result.voters()).equals(unrepaired(voters))) {
         world.violated(
             Property.OUTCOMES,
             "voters " + voters + " were asked for; " + result + " came, and " + entry);
       }
+    }
+
+    /**
+     * The checkers learn an entry from a member that has both stored and committed it. A leader
+     * that the change removes can commit it first, on the new voters' disks alone.
+     */
+    private boolean isCommittedOnDisks(Membership result) {
+      EntryId id = result.id();
+      long[] ids = result.voters().toArray();
+      long holders =
+          Arrays.stream(ids)
+              .mapToObj(voter -> world.member(voter).observed().acknowledged().idAt(id.index()))
+              .filter(id::equals)
+              .count();
+      return world.checkers().committed().highestCommit() >= id.index() && holders > ids.length / 2;
     }
   }
 

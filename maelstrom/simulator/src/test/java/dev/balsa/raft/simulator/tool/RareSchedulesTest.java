@@ -21,6 +21,7 @@ class RareSchedulesTest {
     "the last copy of an entry is behind a corrupt snapshot, repair-5, 25035291443387, 60",
     "a covered entry is corrupt before its snapshot is, repair, 31242893307017, 60",
     "a candidate without PreVote waits for a learner, torn-churn, 7000434, 60",
+    "a removed leader commits a change before it has stored it, churn, 33797877613503, 60",
     "the spare of a sleeping catalog answers only queries, dead-host-drills, 31242893306497, 30",
     "a host that promised a skip gets a new replica, mixed, 31242893313349, 30",
     "older disks fork a shard behind a move, shard-drills, 32961996549729, 10",
