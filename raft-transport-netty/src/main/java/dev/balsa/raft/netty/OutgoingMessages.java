@@ -86,7 +86,8 @@ final class OutgoingMessages extends ChannelInboundHandlerAdapter implements Pac
       writeBatch();
       channel.flush();
     }
-    if (drained && channel.isWritable()) {
+    // While messages wait for the window, a further report would have every group resend them.
+    if (drained && pacer.isEmpty() && channel.isWritable()) {
       link.onDrained();
     }
   }

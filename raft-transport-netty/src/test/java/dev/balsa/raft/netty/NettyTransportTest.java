@@ -453,15 +453,18 @@ class NettyTransportTest {
     await(() -> peer(transport).connected());
     Message large =
         new Propose(new Route(ONE, TWO), 1, new RequestId(1, 1), List.of(new byte[100_000]));
-    for (int i = 0; i < 1000; i++) {
-      transport.send(5, large);
+    for (int burst = 0; burst < 10; burst++) {
+      for (int i = 0; i < 100; i++) {
+        transport.send(5, large);
+      }
       transport.flush();
+      // Time for the event loop to take the queue, which the next burst overfills again.
+      Thread.sleep(20);
     }
     assertThat(await(listener.unreachable)).isEqualTo(2);
     assertThat(peer(transport).dropped()).isGreaterThan(500);
-    // Each further report needs a queue that had been emptied, into the buffers of the system.
-    assertThat(listener.unreachable.size())
-        .isLessThanOrEqualTo((int) (peer(transport).bytesSent() / maxQueued));
+    // What was not dropped still waits for the send window, so all drops are one episode.
+    assertThat(listener.unreachable).isEmpty();
     assertThat(peer(transport).connected()).isTrue();
   }
 

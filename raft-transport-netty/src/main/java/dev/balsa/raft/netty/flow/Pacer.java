@@ -87,6 +87,11 @@ public final class Pacer {
     return forwardedBytes.get();
   }
 
+  /** Whether no message waits for the window. */
+  public boolean isEmpty() {
+    return turns.isEmpty();
+  }
+
   /** The latest round trip; 0 before the first. For any thread. */
   public long lastRoundTripNanos() {
     return window.lastRoundTrip();
