@@ -145,7 +145,7 @@ public final class Readiness {
 
   private CompletableFuture<Boolean> read(RaftNode<?> node) {
     return node.read(
-        Calls.uncounted(
+        Calls.internal(
             () -> {
               progressNanos = RunningNode.of(main).clock().nanoTime();
               return hasItsVote(node) && current.add(node.group());

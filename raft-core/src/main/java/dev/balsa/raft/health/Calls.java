@@ -26,6 +26,12 @@ public interface Calls extends ContextCarrier {
   /** A read that is not counted: Balsa's own, or one that the remote port counts itself. */
   interface Uncounted<T extends @Nullable Object> extends Supplier<T> {}
 
+  /**
+   * Balsa's own read, which runs none of the user's code. Admission ignores it: it would count at
+   * the cost of the slow query ahead of it, and get a lone caller refused.
+   */
+  interface Internal<T extends @Nullable Object> extends Uncounted<T> {}
+
   /** A report that shows the operator a replica's rows, also those of an odd one. */
   interface ForOperator<T extends @Nullable Object> extends Uncounted<T> {}
 
@@ -64,8 +70,8 @@ public interface Calls extends ContextCarrier {
     return request == null ? Void.class : request.getClass();
   }
 
-  /** Marks a read as {@link Uncounted}. */
-  static <T extends @Nullable Object> Supplier<T> uncounted(Uncounted<T> query) {
+  /** Marks a read as {@link Internal}. */
+  static <T extends @Nullable Object> Supplier<T> internal(Internal<T> query) {
     return query;
   }
 

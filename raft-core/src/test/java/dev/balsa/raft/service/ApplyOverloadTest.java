@@ -3,11 +3,11 @@ package dev.balsa.raft.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.health.Calls;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
-import dev.balsa.raft.node.impl.RunningNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -352,7 +352,7 @@ class ApplyOverloadTest {
   }
 
   @Test
-  void theWatchdogsProbesDoNotGetALoneCallerRefused() {
+  void internalReadsDoNotGetALoneCallerRefused() {
     var handle = slow.handle(leader);
     CompletableFuture<?> last = CompletableFuture.completedFuture(null);
     for (int i = 0; i < 4; i++) {
@@ -363,7 +363,7 @@ class ApplyOverloadTest {
                       _ -> {
                         // As queries of 3 s each, ten probes would exceed the normal wait.
                         for (int probe = 0; probe < 10; probe++) {
-                          RunningNode.of(handle.node()).probeApplyWorker();
+                          var _ = handle.node().readLocally(Calls.internal(() -> 0));
                         }
                         return SlowGroup.spend(3000);
                       }));

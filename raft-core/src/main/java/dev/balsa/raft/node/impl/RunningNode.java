@@ -352,14 +352,6 @@ public final class RunningNode<R> extends RaftNode<R> {
         Calls.Kind.QUERY, query, query(Use.LOCAL_READ, loop.gates().localReads, 0, query));
   }
 
-  /**
-   * Queues an empty local read, whose wait reveals a blocked apply worker. It is not admitted as a
-   * query: it would count at the cost of the slow query ahead of it, and get a lone caller refused.
-   */
-  public void probeApplyWorker() {
-    var _ = readAt(Use.LOCAL_READ, loop.gates().localReads, 0, index -> index, false, newFuture());
-  }
-
   @Override
   public <T> CompletableFuture<T> readAtLeast(long index, Supplier<T> query) {
     if (index < 0) {
@@ -427,9 +419,9 @@ public final class RunningNode<R> extends RaftNode<R> {
     CallTrace trace = maybeTrace(kind, query);
     HostFuture<T> future =
         gate == loop.gates().localReads ? new HostFuture<>(localThreads) : newFuture();
-    return CallTrace.endWith(
-        trace,
-        readAt(use, gate, minIndex, index -> timed(use, query, trace, future), true, future));
+    LongFunction<T> run = _ -> timed(use, query, trace, future);
+    boolean runsUserCode = !(query instanceof Calls.Internal);
+    return CallTrace.endWith(trace, readAt(use, gate, minIndex, run, runsUserCode, future));
   }
 
   private <T> T timed(
@@ -437,6 +429,9 @@ public final class RunningNode<R> extends RaftNode<R> {
     // The finding may have been applied since the read was accepted, as in a replay.
     if (use != Use.SUPPLY_STATE && loop.features().typed.refusesCalls()) {
       throw new RefusedException(loop.health().refusal(Limit.ODD, leader()));
+    }
+    if (query instanceof Calls.Internal) {
+      return query.get();
     }
     long start = context.clock.nanoTime();
     loop.gates().queries.beforeQuery(start);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.threads;
 
+import dev.balsa.raft.health.Calls;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.impl.RunningHost;
-import dev.balsa.raft.node.impl.RunningNode;
 import dev.balsa.raft.node.sched.ApplySteps;
 import dev.balsa.raft.node.sched.LoadProgress;
 import java.time.Duration;
@@ -196,7 +196,10 @@ final class Watchdog {
     host.runningGroups().stream()
         .max(Long::compare)
         .flatMap(host::find)
-        .ifPresent(node -> RunningNode.of(node).probeApplyWorker());
+        .ifPresent(
+            node -> {
+              var _ = node.readLocally(Calls.internal(() -> 0));
+            });
   }
 
   private static Throwable stackOf(Thread thread) {

@@ -55,8 +55,8 @@ final class Reports {
     for (RaftNode<?> node : nodes) {
       if (!node.status().progress().isEmpty()) {
         refreshed.add(
-            node.readLocally(Calls.uncounted(() -> 0))
-                .thenCompose(first -> node.readLocally(Calls.uncounted(() -> 0))));
+            node.readLocally(Calls.internal(() -> 0))
+                .thenCompose(first -> node.readLocally(Calls.internal(() -> 0))));
       }
     }
     return CompletableFuture.allOf(refreshed.toArray(CompletableFuture<?>[]::new))

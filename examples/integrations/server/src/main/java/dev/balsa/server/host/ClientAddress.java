@@ -24,7 +24,7 @@ final class ClientAddress {
     long self = node.self().id();
     // After a read, because a restarted member's own configuration may be out of date.
     var _ =
-        node.read(Calls.uncounted(() -> node.status().membership()))
+        node.read(Calls.internal(() -> node.status().membership()))
             .thenCompose(
                 current ->
                     current.clientAddress(self).equals(Optional.of(address))
