@@ -1,9 +1,10 @@
 @echo off
 rem SPDX-License-Identifier: Apache-2.0
 rem Shared by the launchers. Sets BALSA_ROOT, BALSA_VERSION and BALSA_JAVA, or fails unless there is Java 25 or newer.
-rem Paths are always quoted and never inside parentheses, because they may hold spaces, ampersands and parentheses.
+rem Paths are always quoted, because they may hold spaces, ampersands and parentheses.
 set "BALSA_ROOT=%~dp0.."
-set /p BALSA_VERSION=<"%BALSA_ROOT%\RELEASE"
+rem The file has no line end, so Wine's "set /p" would cut off its last character.
+for /f "usebackq delims=" %%v in ("%BALSA_ROOT%\RELEASE") do set "BALSA_VERSION=%%v"
 rem Otherwise a java.exe in the working directory would come before the one on the PATH.
 set NoDefaultCurrentDirectoryInExePath=1
 set BALSA_JAVA=java.exe
