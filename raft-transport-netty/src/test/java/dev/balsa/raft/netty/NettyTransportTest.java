@@ -449,7 +449,7 @@ class NettyTransportTest {
     int maxQueued = 4 << 20;
     NettyTransport transport =
         start(ONE, options -> options.maxQueuedBytes(maxQueued).writeBufferBytes(64 << 10));
-    accept(playPeer(transport)).reply(accepted());
+    RawPeer peer = accept(playPeer(transport)).reply(accepted());
     await(() -> peer(transport).connected());
     Message large =
         new Propose(new Route(ONE, TWO), 1, new RequestId(1, 1), List.of(new byte[100_000]));
@@ -466,6 +466,9 @@ class NettyTransportTest {
     // What was not dropped still waits for the send window, so all drops are one episode.
     assertThat(listener.unreachable).isEmpty();
     assertThat(peer(transport).connected()).isTrue();
+
+    peer.close();
+    assertThat(await(listener.unreachable)).isEqualTo(2);
   }
 
   /** Whoever must not send twice asks first: to learn of it by what was dropped is too late. */
