@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The host does the same for an {@code IOException} with the system's message for a full disk or
  * an exceeded quota, and for any {@code IOException} while the database's disk has less than 1 MiB
- * free. It understands those messages in English, and on Linux with glibc in every language.
+ * free. It understands those messages only in English.
  *
  * <p>An exception may only quote such a message from a command. So when an entry fails with one,
  * the host writes and syncs a file of 8 MiB plus the entry's size beside the database. If that
