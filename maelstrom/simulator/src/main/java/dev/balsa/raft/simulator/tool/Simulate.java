@@ -82,7 +82,7 @@ public final class Simulate implements Callable<Integer> {
             "Start seeds for so many minutes, and continue after a failure; ends with the counts of seeds, failures and exemptions.")
     private Integer minutes;
 
-    @Option(names = "--profiles", description = "List the profiles: name, alias, size and faults.")
+    @Option(names = "--profiles", description = "List the profiles: name, size and faults.")
     private boolean profiles;
   }
 
@@ -104,7 +104,7 @@ public final class Simulate implements Callable<Integer> {
       names = "--profile",
       defaultValue = "swarm",
       description =
-          "The faults to inject: a name or alias from --profiles (swarm); all: each profile in"
+          "The faults to inject: a name from --profiles (swarm); all: each profile in"
               + " turn, seed by seed.")
   private String profileName;
 
