@@ -77,8 +77,9 @@ final class Finds {
   void writeTable(Path page) throws IOException {
     List<String> lines = new ArrayList<>(Files.readAllLines(page));
     rows(lines, HEAD).clear();
-    rows(lines, MISSED_HEAD).clear();
     for (Find find : finds) {
+      // The other rows stay, because --findable does not search for them.
+      rows(lines, MISSED_HEAD).remove(missedRow(find.id(), find.story()));
       if (find.isCaught()) {
         rows(lines, HEAD).add(find.pageRow());
       } else {
