@@ -98,13 +98,19 @@ public final class MemberStories extends Story {
     if (!leader.isLeader() || leader.view().term() > term) {
       return;
     }
+    long committed = leader.view().commit();
     all.clients()
         .write(
             leader.id(),
-            succeeded ->
+            succeeded -> {
+              if (!succeeded && leader.isLeader() && leader.view().term() == term) {
+                // Only beside uncommitted entries can a proposal be refused for its size.
                 require(
-                    succeeded || !leader.isLeader() || leader.view().term() > term,
-                    "m" + leader.id() + " still takes no proposals"));
+                    leader.view().lastIndex() > committed,
+                    "m" + leader.id() + " still takes no proposals");
+                after(Settings.TICK_NANOS, () -> write(all, id, term));
+              }
+            });
   }
 
   /** majority-disks-full: the disks of a majority are full, and get room again. */
@@ -128,18 +134,19 @@ public final class MemberStories extends Story {
     Runnable goOn = () -> leader.disk().stall(false);
     repairLater(goOn);
     leader.disk().stall(true);
-    awaitWrite(leader, goOn);
+    awaitWrite(leader, leader.view().term(), goOn);
   }
 
   /** Nobody can tell that a disk stands still that has nothing to do. */
-  private void awaitWrite(SimulatedMember<?> leader, Runnable goOn) {
+  private void awaitWrite(SimulatedMember<?> leader, long term, Runnable goOn) {
     if (leader.view().durableIndex() == leader.view().lastIndex()) {
-      after(Settings.TICK_NANOS, () -> awaitWrite(leader, goOn));
+      after(Settings.TICK_NANOS, () -> awaitWrite(leader, term, goOn));
       return;
     }
     after(STALL_LENGTH, goOn);
+    // A stalled write without entries may have made it resign already, and learn a later term.
     requireSuccessor(
-        leader, 10, next -> requireSteady(next, "the disk of m" + leader.id() + " stalls"));
+        leader, term, 10, next -> requireSteady(next, "the disk of m" + leader.id() + " stalls"));
   }
 
   /**

@@ -194,7 +194,12 @@ public abstract class Story {
   /** Somebody else leads in a later term within so many timeouts; {@code then} is told who. */
   final void requireSuccessor(
       SimulatedMember<?> last, int timeouts, Consumer<SimulatedMember<?>> then) {
-    long term = last.view().term();
+    requireSuccessor(last, last.view().term(), timeouts, then);
+  }
+
+  /** The same, for one who has led in that term. */
+  final void requireSuccessor(
+      SimulatedMember<?> last, long term, int timeouts, Consumer<SimulatedMember<?>> then) {
     requireWithin(
         timeouts,
         () -> {

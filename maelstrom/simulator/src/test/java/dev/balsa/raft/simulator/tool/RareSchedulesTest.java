@@ -22,6 +22,8 @@ class RareSchedulesTest {
     "a covered entry is corrupt before its snapshot is, repair, 31242893307017, 60",
     "a candidate without PreVote waits for a learner, torn-churn, 7000434, 60",
     "a removed leader commits a change before it has stored it, churn, 33797877613503, 60",
+    "a write after a transfer is too large, failed-leadership-transfer, 30462929930402, 60",
+    "a leader resigns over a stalled write without entries, stalled-transfer, 30464929929192, 60",
     "the spare of a sleeping catalog answers only queries, dead-host-drills, 31242893306497, 30",
     "a host that promised a skip gets a new replica, mixed, 31242893313349, 30",
     "older disks fork a shard behind a move, shard-drills, 32961996549729, 10",
