@@ -72,6 +72,10 @@ final class OutgoingMessages extends ChannelInboundHandlerAdapter implements Pac
 
   /** Writes what is queued, as long as the socket keeps up. */
   void drain() {
+    drain(/* hasPeerAnswered= */ false);
+  }
+
+  private void drain(boolean hasPeerAnswered) {
     long now = System.nanoTime();
     boolean drained = false;
     while (!drained && channel.isWritable()) {
@@ -86,8 +90,9 @@ final class OutgoingMessages extends ChannelInboundHandlerAdapter implements Pac
       writeBatch();
       channel.flush();
     }
-    // While messages wait for the window, a further report would have every group resend them.
-    if (drained && pacer.isEmpty() && channel.isWritable()) {
+    // Messages that wait for a silent peer's window are not on their way. After an answer the
+    // episode must end, or a busy link would never be reported again, not even when it breaks.
+    if (drained && (hasPeerAnswered || pacer.isEmpty()) && channel.isWritable()) {
       link.onDrained();
     }
   }
@@ -180,7 +185,7 @@ final class OutgoingMessages extends ChannelInboundHandlerAdapter implements Pac
     lastSignNanos = System.nanoTime();
     pacer.onReceived((ByteBuf) message, lastSignNanos);
     ReferenceCountUtil.release(message);
-    drain();
+    drain(/* hasPeerAnswered= */ true);
   }
 
   @Override

@@ -357,8 +357,6 @@ final class PeerLink {
       handler = null;
       old.close();
       // What was on the way may be lost; without a word the leader would wait for its answers.
-      // That holds also after a report of drops, since which the peer may have answered again.
-      reported.set(false);
       reportUnreachable();
       if (!closed) {
         execute(() -> wiring.listener().onDisconnected(id));

@@ -453,11 +453,15 @@ class NettyTransportTest {
     await(() -> peer(transport).connected());
     Message large =
         new Propose(new Route(ONE, TWO), 1, new RequestId(1, 1), List.of(new byte[100_000]));
-    for (int burst = 0; burst < 10; burst++) {
-      for (int i = 0; i < 100; i++) {
-        transport.send(5, large);
-      }
-      transport.flush();
+    Runnable burst =
+        () -> {
+          for (int i = 0; i < 100; i++) {
+            transport.send(5, large);
+          }
+          transport.flush();
+        };
+    for (int i = 0; i < 10; i++) {
+      burst.run();
       // Time for the event loop to take the queue, which the next burst overfills again.
       Thread.sleep(20);
     }
@@ -467,8 +471,14 @@ class NettyTransportTest {
     assertThat(listener.unreachable).isEmpty();
     assertThat(peer(transport).connected()).isTrue();
 
-    peer.close();
-    assertThat(await(listener.unreachable)).isEqualTo(2);
+    // A sign of life ends the episode, although messages still wait.
+    peer.writeInt(0);
+    await(
+        () -> {
+          burst.run();
+          return !listener.unreachable.isEmpty();
+        });
+    assertThat(peer(transport).connected()).isTrue();
   }
 
   /** Whoever must not send twice asks first: to learn of it by what was dropped is too late. */
