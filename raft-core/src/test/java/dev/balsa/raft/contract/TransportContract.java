@@ -288,6 +288,8 @@ public abstract class TransportContract {
     while (one.unreachable.isEmpty()) {
       send(1, 2, 0);
       transport(1).flush();
+      // A flood could overfill the queue first, which is a report of its own.
+      Thread.sleep(1);
     }
     assertThat(transport(1).isReachable(2)).as("once cut off").isFalse();
     heal(1, 2);
