@@ -147,6 +147,20 @@ public abstract class TransportContract {
     assertThat(arrived).as("member %d reaches member %d", from, to).isTrue();
   }
 
+  /**
+   * Sends until the peer is reported as unreachable, and removes that report. It waits for the
+   * report after each message, because a flood could overfill the queue, which is reported too.
+   */
+  private void takeUnreachableReport(long from, long to) throws InterruptedException {
+    Long reported = null;
+    while (reported == null) {
+      send(from, to, 0);
+      transport(from).flush();
+      reported = listener(from).unreachable.poll(20, TimeUnit.MILLISECONDS);
+    }
+    assertThat(reported).isEqualTo(to);
+  }
+
   private static long round(Received received) {
     return ((Heartbeat) received.message()).round();
   }
@@ -262,17 +276,14 @@ public abstract class TransportContract {
     RecordingListener one = start(1);
     introduce(1, 2);
     for (int episode = 1; episode <= 3; episode++) {
-      while (one.unreachable.size() < episode) {
-        send(1, 2, 0);
-        transport(1).flush();
-      }
+      takeUnreachableReport(1, 2);
       for (int i = 0; i < 100; i++) {
         send(1, 2, 0);
         transport(1).flush();
       }
       start(2);
       awaitConnected(1, 2);
-      assertThat(one.unreachable).hasSize(episode).containsOnly(2L);
+      assertThat(one.unreachable).as("further reports in episode %d", episode).isEmpty();
       transport(2).close();
     }
   }
@@ -285,12 +296,7 @@ public abstract class TransportContract {
     awaitConnected(1, 2);
     assertThat(transport(1).isReachable(2)).isTrue();
     cut(1, 2);
-    while (one.unreachable.isEmpty()) {
-      send(1, 2, 0);
-      transport(1).flush();
-      // A flood could overfill the queue first, which is a report of its own.
-      Thread.sleep(1);
-    }
+    takeUnreachableReport(1, 2);
     assertThat(transport(1).isReachable(2)).as("once cut off").isFalse();
     heal(1, 2);
     awaitConnected(1, 2);
@@ -302,7 +308,7 @@ public abstract class TransportContract {
       round = nextRound(2);
     }
     assertThat(round).isEqualTo(7);
-    assertThat(one.unreachable).hasSize(1);
+    assertThat(one.unreachable).as("further reports").isEmpty();
   }
 
   @Test
