@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.backup;
 
+import static dev.balsa.examples.kv.e2e.MemberWaits.retried;
 import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
 import static dev.balsa.raft.waiting.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -96,15 +97,18 @@ class DivergenceTest {
     return channel;
   }
 
+  /** Repeats the put if its outcome is unknown, because the member that stops may be the leader. */
   private static void put(ManagedChannel member, String key, String value) {
-    KVGrpc.newBlockingStub(member)
-        .withWaitForReady()
-        .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
-        .put(
-            PutRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8(key))
-                .setValue(ByteString.copyFromUtf8(value))
-                .build());
+    KVGrpc.KVBlockingStub keys =
+        KVGrpc.newBlockingStub(member)
+            .withWaitForReady()
+            .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS);
+    PutRequest request =
+        PutRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8(key))
+            .setValue(ByteString.copyFromUtf8(value))
+            .build();
+    retried(() -> keys.put(request));
   }
 
   private void startFrom(String... backups) {
