@@ -35,6 +35,7 @@ public final class RecordingListener implements Listener {
 
   public final BlockingQueue<Received> messages = new LinkedBlockingQueue<>();
   public final BlockingQueue<Long> unreachable = new LinkedBlockingQueue<>();
+  public final BlockingQueue<Long> disconnected = new LinkedBlockingQueue<>();
   public final BlockingQueue<Long> gone = new LinkedBlockingQueue<>();
   public final BlockingQueue<Refused> refused = new LinkedBlockingQueue<>();
   public final BlockingQueue<Handshake> handshakes = new LinkedBlockingQueue<>();
@@ -64,6 +65,11 @@ public final class RecordingListener implements Listener {
   @Override
   public void onUnreachable(long peer) {
     unreachable.add(peer);
+  }
+
+  @Override
+  public void onDisconnected(long peer) {
+    disconnected.add(peer);
   }
 
   @Override

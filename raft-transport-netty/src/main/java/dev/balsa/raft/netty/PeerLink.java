@@ -281,8 +281,9 @@ final class PeerLink {
     this.channel = channel;
     handler = new OutgoingMessages(wiring, this, counters);
     connectedNanos = System.nanoTime();
-    connected = true;
+    // First, or it could erase the report of a sender that has already seen the connection.
     reported.set(false);
+    connected = true;
     counters.connects.increment();
     LOG.debug("connected to member {} at {}", MemberId.text(id), address);
     handler.addTo(channel);

@@ -479,6 +479,11 @@ class NettyTransportTest {
           return !listener.unreachable.isEmpty();
         });
     assertThat(peer(transport).connected()).isTrue();
+
+    // The end of the connection has a report of its own, also during an episode.
+    assertThat(listener.disconnected).isEmpty();
+    peer.close();
+    assertThat(await(listener.disconnected)).isEqualTo(2);
   }
 
   /** Whoever must not send twice asks first: to learn of it by what was dropped is too late. */
