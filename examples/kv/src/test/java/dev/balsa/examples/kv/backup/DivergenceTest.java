@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.backup;
 
-import static dev.balsa.examples.kv.e2e.MemberWaits.retried;
 import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
 import static dev.balsa.raft.waiting.Waits.await;
+import static dev.balsa.raft.waiting.Waits.awaitSuccess;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -15,6 +15,7 @@ import dev.balsa.examples.kv.proto.HashKVRequest;
 import dev.balsa.examples.kv.proto.KVGrpc;
 import dev.balsa.examples.kv.proto.MaintenanceGrpc;
 import dev.balsa.examples.kv.proto.PutRequest;
+import dev.balsa.examples.kv.proto.PutResponse;
 import dev.balsa.examples.kv.proto.RangeRequest;
 import dev.balsa.examples.kv.proto.SnapshotRequest;
 import dev.balsa.examples.kv.server.Ending;
@@ -31,6 +32,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -53,6 +55,9 @@ class DivergenceTest {
           "--heartbeat-interval=20",
           "--election-timeout=200",
           "--experimental-corrupt-check-time=100ms");
+
+  private static final Set<String> LEADER_CHANGE_ERRORS =
+      Set.of("UNAVAILABLE: etcdserver: request timed out", "UNAVAILABLE: etcdserver: no leader");
 
   @TempDir private Path directory;
 
@@ -97,18 +102,25 @@ class DivergenceTest {
     return channel;
   }
 
-  /** Repeats the put if its outcome is unknown, because the member that stops may be the leader. */
+  /**
+   * Repeats a put that a change of leader interrupts. The member that stops may be the leader, and
+   * a put that is being forwarded to it has an unknown outcome, even if it transfers leadership.
+   */
   private static void put(ManagedChannel member, String key, String value) {
-    KVGrpc.KVBlockingStub keys =
-        KVGrpc.newBlockingStub(member)
-            .withWaitForReady()
-            .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS);
-    PutRequest request =
-        PutRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8(key))
-            .setValue(ByteString.copyFromUtf8(value))
-            .build();
-    retried(() -> keys.put(request));
+    awaitSuccess(
+        () -> putOnce(member, key, value),
+        failure -> LEADER_CHANGE_ERRORS.contains(String.valueOf(failure.getMessage())));
+  }
+
+  private static PutResponse putOnce(ManagedChannel member, String key, String value) {
+    return KVGrpc.newBlockingStub(member)
+        .withWaitForReady()
+        .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
+        .put(
+            PutRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8(key))
+                .setValue(ByteString.copyFromUtf8(value))
+                .build());
   }
 
   private void startFrom(String... backups) {
@@ -181,7 +193,7 @@ class DivergenceTest {
   void theInitialCheckPassesAnEqualMember() {
     prepareInitialCheck("right");
     members.join(3);
-    put(to(members, 3), "b", "2");
+    putOnce(to(members, 3), "b", "2");
     assertThat(members.terminated(3)).isNotDone();
     // First: as the last leader it would wait an election timeout for a successor.
     members.stop(3);
@@ -190,7 +202,14 @@ class DivergenceTest {
   @Test
   void oneThatDiffersFromAMajorityStops() {
     startFrom("right", "right", "wrong");
-    put(to(members, 1), "b", "1");
+    ManagedChannel first = to(members, 1);
+    // An election can lose a member's hash, and the leader asks again only after another write.
+    await(
+        "the third member stops",
+        () -> {
+          put(first, "b", "1");
+          return members.terminated(3).isDone();
+        });
     assertThatThrownBy(() -> members.terminated(3).get(DEADLINE_SECONDS, TimeUnit.SECONDS))
         .hasMessageContaining("is another one than that of a majority");
     assertThat(members.terminated(1)).isNotDone();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.backup;
 
-import static dev.balsa.examples.kv.e2e.MemberWaits.retried;
+import static dev.balsa.raft.waiting.Waits.awaitSuccess;
 import static dev.balsa.raft.waiting.Waits.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -25,10 +25,12 @@ import dev.balsa.examples.kv.proto.RangeResponse;
 import dev.balsa.examples.kv.rejoin.SetPeerUrlsCommand;
 import dev.balsa.raft.wal.engine.OfflineRecovery;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -67,6 +69,12 @@ class LostQuorumTest {
         NettyChannelBuilder.forTarget(members.endpoint(member)).usePlaintext().build();
     channels.add(channel);
     return channel;
+  }
+
+  /** Repeats a call that an election interrupts. */
+  private static <T> T retried(Callable<T> call) {
+    return awaitSuccess(
+        call, failure -> Status.fromThrowable(failure).getCode() == Status.Code.UNAVAILABLE);
   }
 
   private static void put(ManagedChannel member, String key, long lease) throws Exception {

@@ -12,7 +12,6 @@ import dev.balsa.examples.kv.proto.ClusterGrpc;
 import dev.balsa.examples.kv.proto.MemberListRequest;
 import dev.balsa.raft.node.RaftHost;
 import io.grpc.ManagedChannel;
-import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.io.InputStream;
@@ -20,10 +19,9 @@ import java.net.Proxy;
 import java.net.URI;
 import java.net.URLConnection;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
-/** Waits for a cluster through its members' client ports. */
+/** The part of {@code GroupWaits.awaitSettled} that shows on the members' client ports. */
 public final class MemberWaits {
   private MemberWaits() {}
 
@@ -44,15 +42,6 @@ public final class MemberWaits {
     }
     awaitNames(endpoints.get(0));
     endpoints.forEach(endpoint -> awaitPage(endpoint, "/readyz/linearizable_read"));
-  }
-
-  /**
-   * Repeats a call while it ends as {@code UNAVAILABLE}, as a forwarded write does when the leader
-   * changes, even by a transfer. Such a write may have been applied, so it must be safe to repeat.
-   */
-  public static <T> T retried(Callable<T> call) {
-    return awaitSuccess(
-        call, failure -> Status.fromThrowable(failure).getCode() == Status.Code.UNAVAILABLE);
   }
 
   /** A membership change counts only the members that have published their names. */
