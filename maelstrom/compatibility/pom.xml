@@ -59,6 +59,12 @@
         </dependency>
         <dependency>
           <groupId>dev.balsa</groupId>
+          <artifactId>raw-node</artifactId>
+          <version>${project.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>dev.balsa</groupId>
           <artifactId>simulator</artifactId>
           <scope>test</scope>
         </dependency>

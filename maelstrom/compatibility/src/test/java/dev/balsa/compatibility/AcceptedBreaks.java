@@ -23,14 +23,13 @@ final class AcceptedBreaks {
 
   /**
    * The packages and types that a machine, a codec or a query handler can call. A kept jar is
-   * stored data: it is linked against each later Balsa, and its team cannot edit it. The exceptions
-   * in {@code spi} were marked as internal, or serve only the host, a log or a transport.
+   * stored data: it is linked against each later Balsa, and its team cannot edit it. Only the host
+   * calls a {@code Transport}.
    */
   private static final Pattern CALLED_BY_KEPT_JARS =
       Pattern.compile(
           "dev\\.balsa\\.(jdbc|rocksdb|raft\\.service|raft\\.node\\.RaftException"
-              + "|raft\\.spi(?!\\.(\\w+Control|EntrySkipper|DataFiles|ExponentialBackoff|Quantities|TemporaryDirectory"
-              + "|dns|UnsupportedVersionException|Transport)\\b)"
+              + "|raft\\.spi(?!\\.Transport\\b)"
               + "|raft\\.model\\.MemberId|remote\\.(Protocol|QueryHandler))\\b.*");
 
   /** From each change, as the gate prints it, to its upgrade step. */

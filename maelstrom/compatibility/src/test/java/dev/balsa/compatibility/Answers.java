@@ -65,7 +65,7 @@ final class Answers {
   }
 
   private static String lifted(String level) {
-    return "" + Math.max(Integer.parseInt(level), Build.newestRelease().featureLevel());
+    return "" + Math.max(Integer.parseInt(level), Build.LOWEST_LEVEL);
   }
 
   void verify(String name, UnaryOperator<String> call) {

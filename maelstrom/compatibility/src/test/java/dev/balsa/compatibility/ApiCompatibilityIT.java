@@ -47,6 +47,7 @@ class ApiCompatibilityIT {
         .flatMap(
             release ->
                 Stream.of(
+                        "raft-algorithm",
                         "raft-core",
                         "raft-storage-wal",
                         "raft-transport-netty",
@@ -59,15 +60,11 @@ class ApiCompatibilityIT {
   @MethodSource("artifacts")
   void exportedPackagesAreCompatible(Build release, String artifact) throws IOException {
     Path released = jar(release, artifact);
-    // raft-core requires raft-algorithm transitively, so its users get the packages of both.
-    List<Path> current = new ArrayList<>(List.of(jar(Build.CURRENT, artifact)));
-    if (artifact.equals("raft-core")) {
-      current.add(jar(Build.CURRENT, "raft-algorithm"));
-    }
-    assertThat(module(current.getFirst()).name()).isEqualTo(module(released).name());
+    Path current = jar(Build.CURRENT, artifact);
+    assertThat(module(current).name()).isEqualTo(module(released).name());
     Set<String> exported = exports(released);
     Set<String> closed = new TreeSet<>(exported);
-    current.forEach(jar -> closed.removeAll(exports(jar)));
+    closed.removeAll(exports(current));
     assertThat(closed.stream().map(name -> name + ": " + AcceptedBreaks.NOT_EXPORTED))
         .as("packages that %s no longer exports", artifact)
         .isSubsetOf(AcceptedBreaks.read().all());
@@ -128,10 +125,7 @@ class ApiCompatibilityIT {
     Set<String> api = Set.of(name);
     assertThat(module(current.get(0)).name()).isEqualTo(module(released.get(0)).name());
     assertCompatible(
-        compare(released.get(0), released, List.of(current.get(0)), current, api),
-        api,
-        name,
-        release);
+        compare(released.get(0), released, current.get(0), current, api), api, name, release);
   }
 
   @ParameterizedTest
@@ -210,7 +204,7 @@ class ApiCompatibilityIT {
   private static List<JApiClass> compare(
       Path released,
       List<Path> releasedPath,
-      List<Path> current,
+      Path current,
       List<Path> currentPath,
       Set<String> packages) {
     JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
@@ -223,8 +217,8 @@ class ApiCompatibilityIT {
         name -> options.getFilters().getIncludes().add(new JavadocLikePackageFilter(name, true)));
     return new JarArchiveComparator(options)
         .compare(
-            List.of(new JApiCmpArchive(released.toFile(), "released")),
-            current.stream().map(jar -> new JApiCmpArchive(jar.toFile(), "current")).toList());
+            new JApiCmpArchive(released.toFile(), "released"),
+            new JApiCmpArchive(current.toFile(), "current"));
   }
 
   /** One line for each change of this type that can break a program. */
@@ -243,10 +237,6 @@ class ApiCompatibilityIT {
         .forEach(each -> add(lines, name + "." + each.getName(), each));
     type.getConstructors().forEach(each -> addBehavior(lines, name, each));
     type.getMethods().forEach(each -> addBehavior(lines, name, each));
-    // A class that was final has no subclass that would have to implement an abstract method.
-    if (Modifier.isFinal(type.getOldClass().orElseThrow().getModifiers())) {
-      lines.removeIf(line -> line.matches(".*(NOW_ABSTRACT|ABSTRACT_ADDED_TO_CLASS)"));
-    }
     return lines;
   }
 

@@ -32,12 +32,16 @@ enum Build {
   RELEASE_16D01CFD("16d01cf", 8),
   RELEASE_FFD1AF3B("ffd1af3", 8),
   RELEASE_327828EA("327828e", 8),
+  RELEASE_EC34E159("ec34e15", 9),
 
   /** The working tree, in processes that a test can kill. */
   CURRENT("", RaftHost.supportedFeatureLevel()),
 
   /** The working tree, inside the test's JVM. A start costs far less, but every stop is orderly. */
   THIS_JVM("", RaftHost.supportedFeatureLevel());
+
+  /** The working tree lifts an older group to this level. */
+  static final int LOWEST_LEVEL = 8;
 
   /** Large jars that no program needs, and that every start would open. */
   private static final Pattern UNUSED_JARS =
@@ -82,7 +86,7 @@ enum Build {
 
   /** The level at which the working tree runs this release's groups: it lifts the older ones. */
   int liftedLevel() {
-    return Math.max(featureLevel, newestRelease().featureLevel);
+    return Math.max(featureLevel, LOWEST_LEVEL);
   }
 
   private Path root() {

@@ -154,8 +154,7 @@ final class ConvertedScenario implements Scenario {
   private void startHost(ServiceMember member, Build build, String... flags) throws IOException {
     List<String> arguments = new ArrayList<>(member.arguments());
     String zone = member.id() == 1 ? "a" : "b";
-    arguments.addAll(
-        List.of("--", "--zone=" + zone, "--leader-zone=b", "--remote.default-shard=1"));
+    arguments.addAll(List.of("--zone=" + zone, "--leader-zone=b", "--remote.default-shard=1"));
     arguments.addAll(List.of(flags));
     start(member, build, ConvertedServer.class, arguments);
   }

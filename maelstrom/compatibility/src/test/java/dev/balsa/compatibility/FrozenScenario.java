@@ -27,13 +27,6 @@ final class FrozenScenario implements Scenario {
     answers = new Answers(home.resolve("answers.txt"));
   }
 
-  @Override
-  public void fill(Build writer, int round) throws IOException {
-    startAll(writer);
-    restock("second-copy-" + round, 2);
-    close();
-  }
-
   private void restock(String item, int expectedVersion) {
     GeneratedProject.restock(first, answers, item, expectedVersion);
   }
@@ -50,18 +43,9 @@ final class FrozenScenario implements Scenario {
     members.forEach(member -> assertThat(member.call("version")).isEqualTo("2"));
   }
 
+  /** The copy runs until the raise, and the newest code after it. */
   @Override
   public void finishUpgrade() {
-    checkRaise();
-  }
-
-  @Override
-  public void finishRollback() {
-    checkRaise();
-  }
-
-  /** The copy runs until the raise, and the newest code after it. */
-  private void checkRaise() {
     restock("before-the-raise", 2);
     raiseTo(3);
     restock("after-the-raise", 3);

@@ -4,11 +4,13 @@ package dev.balsa.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.compatibility.programs.GeneratedServer;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.StringJoiner;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 
@@ -31,12 +33,12 @@ final class GeneratedProject {
     return folder;
   }
 
-  /** Writes the release's Java files and its schema into these subfolders. */
-  void generate(String sources, String resources) throws IOException {
+  /** Writes the release's Java files and its schema. */
+  void generate() throws IOException {
     for (String name : List.of("SampleApi.java", "SampleMachine.java")) {
-      copyTemplate("java/" + PACKAGE + name, folder.resolve(sources).resolve(name));
+      copyTemplate("java/" + PACKAGE + name, folder.resolve(name));
     }
-    copyTemplate("resources/" + SCHEMA, folder.resolve(resources).resolve(SCHEMA));
+    copyTemplate("resources/" + SCHEMA, folder.resolve(SCHEMA));
   }
 
   private void copyTemplate(String name, Path file) throws IOException {
@@ -46,15 +48,16 @@ final class GeneratedProject {
     assertThat(git.onExit().join().exitValue()).as("git show %s", template).isZero();
   }
 
-  /** Edits the sources, so that this version multiplies each restocked quantity by its number. */
-  static void writeVersion(int version, Path sources, Path resources) throws IOException {
-    Path machine = sources.resolve("SampleMachine.java");
+  /** Makes the machine multiply each restocked quantity by this Java expression. */
+  void scaleRestocksBy(String factor) throws IOException {
+    Path machine = folder.resolve("SampleMachine.java");
+    String sum = "onHand() + quantity";
+    Files.writeString(machine, Files.readString(machine).replace(sum, sum + " * " + factor));
+  }
+
+  void addMigration(int version) throws IOException {
     Files.writeString(
-        machine,
-        Files.readString(machine)
-            .replaceFirst("(onHand\\(\\) \\+ quantity).*;", "$1 * " + version + ";"));
-    Files.writeString(
-        resources.resolve("db/migration/V%d__add_note.sql".formatted(version)),
+        folder.resolve("db/migration/V%d__add_note.sql".formatted(version)),
         "ALTER TABLE stock ADD COLUMN note_%d TEXT;\n".formatted(version));
   }
 
@@ -73,8 +76,14 @@ final class GeneratedProject {
     start(build, members);
   }
 
-  void compile(Build build) throws IOException {
-    String jars = build.classPath("jdbc", "server");
+  void compile(Build build, Path... libraries) throws IOException {
+    StringJoiner jars = new StringJoiner(File.pathSeparator).add(build.classPath("jdbc", "server"));
+    Stream.of(libraries).forEach(library -> jars.add(library.toString()));
+    compile(folder, jars.toString());
+  }
+
+  /** Puts the classes beside the sources. */
+  static void compile(Path folder, String jars) throws IOException {
     List<String> javac = new ArrayList<>(List.of("-proc:none", "-cp", jars, "-d", "" + folder));
     try (Stream<Path> files = Files.walk(folder)) {
       files.map(Path::toString).filter(name -> name.endsWith(".java")).forEach(javac::add);
@@ -82,7 +91,7 @@ final class GeneratedProject {
     assertThat(
             ToolProvider.getSystemJavaCompiler()
                 .run(null, null, null, javac.toArray(String[]::new)))
-        .as("javac against %s", build)
+        .as("javac against %s", jars)
         .isZero();
   }
 

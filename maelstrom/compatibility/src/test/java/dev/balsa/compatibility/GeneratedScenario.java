@@ -39,7 +39,7 @@ final class GeneratedScenario implements Scenario {
   @Override
   public void fill(Build writer, int round) throws IOException {
     if (round == 1) {
-      project.generate("", "");
+      project.generate();
     }
     startAll(writer);
     String item = "item-" + round;

@@ -18,10 +18,13 @@ import org.jspecify.annotations.NullMarked;
  * A member of a generated service at version 1, and the deployed jar of version 2, which keeps that
  * of version 1. Both were compiled against the release, and no later build compiles them again.
  *
- * <p>Version 2 doubles each restocked quantity, so an answer shows which code has run.
+ * <p>Version 2 doubles each restocked quantity, so an answer shows which code has run. From preview
+ * 15 on, that rule is in a second jar, so the kept release must have a copy of it.
  */
 @NullMarked
 final class KeptScenario implements Scenario {
+  private static final String RULES_JAR = "rules.jar";
+
   private final Path home;
   private final GeneratedProject project;
   private final ServiceMember member;
@@ -37,13 +40,15 @@ final class KeptScenario implements Scenario {
   @Override
   public void fill(Build writer, int round) throws IOException {
     if (round == 1) {
-      project.generate("", "");
-      packageJar(writer);
+      project.generate();
+      project.scaleRestocksBy("rules.Rules.factor()");
+      packageJars(writer, 1);
       restart(writer);
       restock("original", 1);
       close();
-      keepAndEdit(writer);
-      packageJar(writer);
+      keep(writer);
+      project.addMigration(2);
+      packageJars(writer, 2);
       Cluster.deleteTree(project.folder());
     }
     restart(writer);
@@ -57,20 +62,32 @@ final class KeptScenario implements Scenario {
     return home.resolve(GeneratedServer.JAR);
   }
 
-  private void packageJar(Build build) throws IOException {
-    project.compile(build);
-    Files.deleteIfExists(jar());
-    String[] arguments = {"-cf", jar().toString(), "-C", project.folder().toString(), "."};
-    assertThat(ToolProvider.findFirst("jar").orElseThrow().run(System.out, System.err, arguments))
-        .isZero();
+  /** The service's jar finds that of the rules through its manifest. */
+  private void packageJars(Build build, int version) throws IOException {
+    Path rules = Files.createDirectory(home.resolve("rules"));
+    Files.writeString(
+        rules.resolve("Rules.java"),
+        "package rules; public class Rules { public static int factor() { return %s; } }"
+            .formatted(version));
+    GeneratedProject.compile(rules, "");
+    pack(rules, home.resolve(RULES_JAR), "");
+    Cluster.deleteTree(rules);
+    project.compile(build, home.resolve(RULES_JAR));
+    pack(project.folder(), jar(), "Class-Path: " + RULES_JAR + "\n");
   }
 
-  /** Keeps version 1 with the release's own tool, and writes the rule and SQL file of version 2. */
-  private void keepAndEdit(Build release) throws IOException {
-    Path folder = project.folder();
-    Shell.run(release.program(ReleaseFile.class, "1", jar().toString(), folder.toString()))
+  private void pack(Path folder, Path jar, String attributes) throws IOException {
+    Path manifest = Files.writeString(home.resolve("manifest.txt"), attributes);
+    String[] arguments = {"-cfm", "" + jar, "" + manifest, "-C", "" + folder, "."};
+    assertThat(ToolProvider.findFirst("jar").orElseThrow().run(System.out, System.err, arguments))
+        .isZero();
+    Files.delete(manifest);
+  }
+
+  /** Keeps version 1 with the release's own tool. */
+  private void keep(Build release) throws IOException {
+    Shell.run(release.program(ReleaseFile.class, "1", "" + jar(), "" + project.folder()))
         .succeeds();
-    GeneratedProject.writeVersion(2, folder, folder);
   }
 
   private void restock(String item, int expectedVersion) {

@@ -12,8 +12,6 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -145,18 +143,7 @@ final class LedgerScenario implements Scenario {
     } else {
       request.method(words[0], BodyPublishers.noBody());
     }
-    return Waits.awaitNonNull("an answer to " + line, () -> attempt(request.build()));
-  }
-
-  private String attempt(HttpRequest request) {
-    try {
-      HttpResponse<String> response = http.send(request, BodyHandlers.ofString());
-      int status = response.statusCode();
-      return status == 503 || status == 504 ? null : status + " " + response.body().strip();
-    } catch (IOException e) {
-      return null; // such as a pooled connection to the previous process
-    } catch (InterruptedException e) {
-      throw new IllegalStateException(e);
-    }
+    return Waits.awaitNonNull(
+        "an answer to " + line, () -> HttpCalls.attempt(http, request.build()));
   }
 }

@@ -4,7 +4,6 @@ package dev.balsa.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.compatibility.programs.DirectoryProgram;
-import dev.balsa.compatibility.programs.Level3DirectoryProgram;
 import dev.balsa.compatibility.programs.LogProgram;
 import dev.balsa.compatibility.programs.ManyTombstonesProgram;
 import dev.balsa.raft.wal.Wal;
@@ -58,7 +57,7 @@ final class LogScenario implements Scenario {
     recordContents(writer, "repair-" + round);
     fillTombstones(writer, round);
     run(writer, "write", log("skips"));
-    run(writer, Level3DirectoryProgram.class, log("skips"), "" + 10 * round);
+    run(writer, DirectoryProgram.class, "unfinished", log("skips"), "" + 10 * round);
   }
 
   private void fillTombstones(Build writer, int round) throws IOException {
@@ -97,7 +96,7 @@ final class LogScenario implements Scenario {
     }
     if (level >= 3) {
       int group = 10 * round;
-      assertThat(run(reader, Level3DirectoryProgram.class, log("skips"), "90"))
+      assertThat(run(reader, DirectoryProgram.class, "unfinished", log("skips"), "90"))
           .containsExactly(
               "group " + group + " skips -7/8/9, decided false",
               "group " + (group + 1) + " skips 4/5/6, decided true",

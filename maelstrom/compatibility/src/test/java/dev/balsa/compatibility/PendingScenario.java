@@ -23,18 +23,10 @@ final class PendingScenario implements Scenario {
   }
 
   @Override
-  public void fill(Build writer, int round) throws IOException {
-    restart(writer);
-    service.sell(early.get(0), 2 * round - 1);
-    service.sell(early.get(1), 2 * round);
-    close();
-  }
-
-  @Override
   public void verify(Build reader, int round) throws IOException {
     restart(reader);
     early.forEach(service::verify);
-    service.awaitOnAll("level", "" + Build.newestRelease().featureLevel());
+    service.awaitOnAll("level", "" + Build.LOWEST_LEVEL);
   }
 
   /** The last founder starts empty, so only the log shows it that the group is not a new one. */
@@ -44,7 +36,7 @@ final class PendingScenario implements Scenario {
     ServiceMember late = service.members.get(2);
     service.start(late, Build.THIS_JVM);
     order(late, "create 1");
-    service.awaitOnAll("level", "" + Build.newestRelease().featureLevel());
+    service.awaitOnAll("level", "" + Build.LOWEST_LEVEL);
     service.sell(late, 4);
     service.members.forEach(service::verify);
     ShardService.await(late, "check 1", "EQUAL");

@@ -3,7 +3,6 @@ package dev.balsa.compatibility;
 
 import dev.balsa.compatibility.programs.DirectoryProgram;
 import dev.balsa.compatibility.programs.FeatureProgram;
-import dev.balsa.compatibility.programs.Level3DirectoryProgram;
 import dev.balsa.compatibility.programs.LogProgram;
 import dev.balsa.examples.kv.e2e.Cluster;
 import dev.balsa.examples.kv.e2e.Project;
@@ -91,7 +90,7 @@ final class PinnedBytes {
    */
   static List<String> ofOlderLevels(Path home) throws IOException, SQLException {
     PinnedBytes bytes = new PinnedBytes();
-    for (int level = 0; level < Build.newestRelease().featureLevel(); level++) {
+    for (int level = 0; level < Build.LOWEST_LEVEL; level++) {
       PinnedCluster tables = new PinnedCluster(home.resolve("tables-" + level), level);
       new PinnedSessionTable(tables).run();
       bytes.addOutcomes("Level " + level + ", full session tables", tables);
@@ -177,7 +176,7 @@ final class PinnedBytes {
     String log = directory.toString();
     LoadedBuild.run(Build.THIS_JVM, LogProgram.class, "write-with-repair", log);
     LoadedBuild.run(Build.THIS_JVM, DirectoryProgram.class, "write", log, "10");
-    LoadedBuild.run(Build.THIS_JVM, Level3DirectoryProgram.class, log, "10");
+    LoadedBuild.run(Build.THIS_JVM, DirectoryProgram.class, "unfinished", log, "10");
     lines.add("# The files of a log");
     try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.sorted().toList()) {

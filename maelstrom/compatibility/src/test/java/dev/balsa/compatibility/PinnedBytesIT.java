@@ -19,8 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class PinnedBytesIT {
   static IntStream levels() {
-    return IntStream.rangeClosed(
-        Build.newestRelease().featureLevel(), Build.CURRENT.featureLevel());
+    return IntStream.rangeClosed(Build.LOWEST_LEVEL, Build.CURRENT.featureLevel());
   }
 
   @ParameterizedTest(name = "level {0}")

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.compatibility;
 
+import dev.balsa.compatibility.consumer.Code;
 import dev.balsa.compatibility.consumer.Counters;
-import dev.balsa.compatibility.consumer.MigratingCounters;
 import dev.balsa.compatibility.programs.Amount;
 import dev.balsa.compatibility.programs.DurableTotal;
 import dev.balsa.compatibility.programs.MemoryTotal;
@@ -119,7 +119,7 @@ final class PinnedRuns {
   }
 
   private Shards<Counters.Command, Long, Counters> startShards(RaftHost host) throws IOException {
-    LongFunction<Counters> machines = new MigratingCounters(2, 0)::of;
+    LongFunction<Counters> machines = shard -> Counters.of(shard, Code.of(2));
     return Shards.on(host, Counters.COMMANDS, machines)
         .founders(PinnedCluster.MEMBERS)
         .supportedVersion(2)

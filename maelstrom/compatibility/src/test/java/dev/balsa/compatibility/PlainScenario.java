@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.compatibility;
 
-import static dev.balsa.compatibility.ShardService.order;
-
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -14,7 +12,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class PlainScenario implements Scenario {
-  static final List<Long> GROUPS = List.of(1L, 2L, 3L, 4L);
+  private static final List<Long> GROUPS = List.of(1L, 2L, 3L, 4L);
 
   private final Build release;
   private final PlainService service;
@@ -30,9 +28,6 @@ final class PlainScenario implements Scenario {
   @Override
   public void fill(Build writer, int round) throws IOException {
     restart(writer);
-    if (round == 1) {
-      GROUPS.forEach(group -> order(member, "create " + group));
-    }
     service.awaitOnAll("level", "" + release.liftedLevel());
     service.sell(member, 2 * round - 1);
     service.awaitOnAll("snapshot", "ok");

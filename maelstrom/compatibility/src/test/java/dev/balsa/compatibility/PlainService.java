@@ -62,7 +62,7 @@ final class PlainService implements AutoCloseable {
     groups.forEach(group -> sell(member, group, number));
   }
 
-  void sell(ServiceMember member, long group, int number) {
+  private void sell(ServiceMember member, long group, int number) {
     String row = PRICE + " x" + number + (group <= LAST_SQL_GROUP ? " 2024-01-02 03:04:05.0" : "");
     // Stored first, so that it is checked first. A repeated call would restore a lost command.
     answers.put("find " + group + " " + PRICE, row);
@@ -73,9 +73,7 @@ final class PlainService implements AutoCloseable {
   /** Checks the rows and the result of a retry of each sale, and that no group is strict. */
   void verify(ServiceMember member) {
     answers.verify(member);
-    if (!member.build().isRelease()) {
-      groups.forEach(group -> assertThat(member.call("strict " + group)).isEqualTo("false"));
-    }
+    groups.forEach(group -> assertThat(member.call("strict " + group)).isEqualTo("false"));
   }
 
   @Override

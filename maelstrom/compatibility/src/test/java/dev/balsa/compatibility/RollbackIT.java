@@ -10,16 +10,20 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The working tree adds to a release's stored data and is killed. The release then opens all of it.
+ * The working tree adds to a release's stored data and is killed. The newest release then opens all
+ * of it.
  */
 @Timeout(value = 900, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class RollbackIT {
   @TempDir private Path home;
 
   static Stream<Arguments> archives() {
-    return Build.live()
-        .flatMap(
-            release -> StoredData.of(release).stream().map(data -> Arguments.of(release, data)));
+    Build newest = Build.newestRelease();
+    return Stream.concat(
+        StoredData.of(newest).stream().map(data -> Arguments.of(newest, data)),
+        // These stay at level 8, where a file has the release, and the heap has the keys.
+        Stream.of(StoredData.KEPT, StoredData.PLAIN)
+            .map(data -> Arguments.of(Build.RELEASE_327828EA, data)));
   }
 
   @ParameterizedTest
@@ -32,7 +36,7 @@ class RollbackIT {
       scenario.fill(Build.CURRENT, 2);
       RecordKinds.assertAllowed(
           RecordKinds.below(home, data.hasTypedEntries(release)), release.featureLevel());
-      scenario.verify(release, 2);
+      scenario.verify(Build.newestRelease(), 2);
       scenario.finishRollback();
     }
   }

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.compatibility.programs.Amount;
-import dev.balsa.compatibility.programs.Level7Server;
 import dev.balsa.compatibility.programs.ServerProgram;
 import dev.balsa.raft.waiting.Waits;
 import java.io.IOException;
@@ -13,42 +12,45 @@ import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
 /**
  * Two members of {@code balsa-server}: their directories and routes, and the names of their
- * settings, metrics and labels. From level 7, also {@link Level7Data}.
+ * settings, metrics and labels. From level 7, also {@link ServerCalls}.
  */
 final class ServerScenario implements Scenario {
-  /** An emptied sole founder now waits for an order, so the risk that this showed is gone. */
+  /** Only the archives of preview 14 and older list it. */
   private static final String REMOVED_METER = "balsa_sole_founder_at_risk";
 
+  private final Build release;
   private final int level;
   private final Path home;
   private final List<ServiceMember> members;
   private final ServiceMember first;
   private final Answers answers;
-  private final Level7Data level7;
+  private final ServerCalls calls;
 
   ServerScenario(Build release, Path home, List<String> addresses) throws IOException {
+    this.release = release;
     this.level = release.featureLevel();
     this.home = home;
     members = ServiceMember.cluster(home, addresses);
     first = members.get(0);
     answers = new Answers(home.resolve("answers.txt"));
-    level7 = new Level7Data(home, first, answers);
+    calls = new ServerCalls(home, first, answers);
   }
 
   @Override
   public void fill(Build writer, int round) throws IOException {
     startAll(writer);
-    level7.raiseLimit(round);
+    calls.raiseLimit(round);
     answers.record(first, "add-once in-snapshot-" + round, (2 * round - 1) + " at \\d+");
     assertThat(first.call("snapshot")).containsOnlyDigits();
     answers.record(first, "add-once in-log-" + round, (2 * round) + " at \\d+");
-    level7.fill(round);
+    calls.fill(round);
     answers.record(members.get(1), "read", Amount.of(2L * round).describe());
     answers.put("installed", "0");
     if (round == 1) {
@@ -63,11 +65,11 @@ final class ServerScenario implements Scenario {
   @Override
   public void verify(Build reader, int round) throws IOException {
     close();
-    List<Path> backups = level >= 7 ? level7.copyBackups() : List.of();
+    List<Path> backups = level >= 7 ? calls.copyBackups() : List.of();
     startAll(reader);
     members.forEach(answers::verify);
     if (level >= 7) {
-      level7.verify(backups);
+      calls.verify(backups);
     }
     assertThat(settings()).containsAll(stored("settings.txt"));
     // The meters of groups and peers are registered in the background.
@@ -127,13 +129,16 @@ final class ServerScenario implements Scenario {
     for (ServiceMember member : members) {
       start(member, build);
     }
-    members.forEach(
-        member -> ShardService.await(member, "level", "" + Build.newestRelease().featureLevel()));
+    members.forEach(member -> ShardService.await(member, "level", "" + release.liftedLevel()));
   }
 
   private void start(ServiceMember member, Build build) throws IOException {
-    Class<?> program = level >= 7 ? Level7Server.class : ServerProgram.class;
-    member.start(build, program, () -> build.serverProgram(program), member.arguments());
+    List<String> arguments = new ArrayList<>(member.arguments());
+    if (member.equals(first)) {
+      arguments.addAll(calls.backupFlags());
+    }
+    member.start(
+        build, ServerProgram.class, () -> build.serverProgram(ServerProgram.class), arguments);
   }
 
   @Override

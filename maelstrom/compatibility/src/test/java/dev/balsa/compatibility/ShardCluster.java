@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.compatibility;
 
-import dev.balsa.compatibility.consumer.Level3Host;
-import dev.balsa.compatibility.consumer.Level4Host;
-import dev.balsa.compatibility.consumer.Level5Host;
+import dev.balsa.compatibility.consumer.Code;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -54,13 +52,6 @@ final class ShardCluster {
     }
   }
 
-  /** What a host's program supports from level 4; see {@link Level4Host}. */
-  record Code(int version, int skipsPerMinute, long editedShard) {
-    static Code of(int version) {
-      return new Code(version, 100, 0);
-    }
-  }
-
   final int level;
   final Path home;
   final ShardService service;
@@ -99,21 +90,13 @@ final class ShardCluster {
   /** Unless {@code backup} is empty, the host first restores that file. */
   void start(ServiceMember host, Build build, Code code, String backup) throws IOException {
     host.kill();
-    if (level == 2) {
-      service.start(host, build, false);
-    } else if (level == 3) {
-      service.start(host, build, Level3Host.class, backup);
-    } else {
-      Class<?> program = level == 4 ? Level4Host.class : Level5Host.class;
-      service.start(
-          host,
-          build,
-          program,
-          backup,
-          "" + code.version(),
-          "" + code.skipsPerMinute(),
-          "" + code.editedShard());
-    }
+    Code stored =
+        switch (level) {
+          case 2 -> Code.WITHOUT_PRESET;
+          case 3 -> Code.WITHOUT_MIGRATIONS;
+          default -> code;
+        };
+    service.start(host, build, stored, backup);
   }
 
   void verifyAnswers() {

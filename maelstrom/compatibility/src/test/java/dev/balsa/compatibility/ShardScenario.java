@@ -7,8 +7,8 @@ import static dev.balsa.compatibility.ShardService.await;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.compatibility.ShardCluster.Code;
 import dev.balsa.compatibility.ShardCluster.Round;
+import dev.balsa.compatibility.consumer.Code;
 import dev.balsa.compatibility.consumer.OrderedLoad;
 import dev.balsa.examples.kv.e2e.Cluster;
 import dev.balsa.raft.waiting.Waits;
@@ -28,6 +28,7 @@ import java.util.stream.IntStream;
  *   <li>4: migrations and their refusals, automatic skips, service ids and replaced shards.
  *   <li>5: ordered sessions, migration hashes and the recovery marker.
  *   <li>6: a transaction inside a command.
+ *   <li>9: recorded facts, and idempotency keys that only SQLite and RocksDB have.
  * </ul>
  *
  * <p>Both hosts change their build at once, so no peer can supply what a build fails to read.
@@ -76,10 +77,7 @@ final class ShardScenario implements Scenario {
     }
     long warnings = editWarnings();
     cluster.start(first, reader, next);
-    cluster.start(
-        second,
-        reader,
-        new Code(next.version(), next.skipsPerMinute(), level >= 5 ? round.edited() : 0));
+    cluster.start(second, reader, next.editing(level >= 5 ? round.edited() : 0));
     cluster.verifyAnswers();
     verifyCatalog(round);
     if (level >= 3) {
@@ -136,7 +134,7 @@ final class ShardScenario implements Scenario {
   }
 
   private void verifyHashes(ServiceMember host) {
-    assertThat(new Level3Service(service).checkStates(host))
+    assertThat(new ShardOperations(service).checkStates(host))
         .as("%s", host)
         .hasToString(cluster.notes.get("hashes"));
   }
@@ -195,7 +193,7 @@ final class ShardScenario implements Scenario {
     cluster.start(second, Build.THIS_JVM, Code.of(round.version()));
     continueOrderedSessions();
     writer.skipAndMigrate();
-    new Level3Service(service).checkStates(first);
+    new ShardOperations(service).checkStates(first);
     writer.recordAnswers();
     cluster.verifyAnswers();
 
@@ -216,7 +214,7 @@ final class ShardScenario implements Scenario {
     }
     cluster.verifyAnswers();
     if (level >= 3) {
-      new Level3Service(service).checkStates(first);
+      new ShardOperations(service).checkStates(first);
     }
   }
 

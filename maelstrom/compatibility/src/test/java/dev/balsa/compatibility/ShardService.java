@@ -3,6 +3,7 @@ package dev.balsa.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.compatibility.consumer.Code;
 import dev.balsa.compatibility.consumer.RemoteLoad;
 import dev.balsa.compatibility.consumer.ShardHost;
 import dev.balsa.raft.shard.Shards;
@@ -31,7 +32,7 @@ final class ShardService implements AutoCloseable {
 
   final List<ServiceMember> hosts;
   private final ServiceMember client;
-  private final Build release;
+  final Build release;
   private final List<String> remoteAddresses;
   private final Map<Long, String> sessions = new HashMap<>();
   private final Map<Long, String> settings = new HashMap<>();
@@ -54,17 +55,16 @@ final class ShardService implements AutoCloseable {
     client = ServiceMember.cluster(home.resolve("client"), 1).get(0);
   }
 
-  void start(ServiceMember host, Build build, boolean hasPreset) throws IOException {
-    start(host, build, ShardHost.class, "" + hasPreset);
-  }
-
-  /** Starts a host's program, whose own arguments follow the remote address. */
-  void start(ServiceMember host, Build build, Class<?> main, String... arguments)
-      throws IOException {
-    List<String> all = new ArrayList<>(List.of(remoteAddresses.get(host.id() - 1)));
-    all.addAll(List.of(arguments));
+  /** Unless {@code backup} is empty, the host first restores that file. */
+  void start(ServiceMember host, Build build, Code code, String backup) throws IOException {
+    List<String> all =
+        new ArrayList<>(List.of(remoteAddresses.get(host.id() - 1), backup, code.text()));
     all.addAll(host.arguments());
-    host.start(build, main, () -> ConsumerClasses.command(release, build, main), all);
+    host.start(
+        build,
+        ShardHost.class,
+        () -> ConsumerClasses.command(release, build, ShardHost.class),
+        all);
   }
 
   void startClient(Build build) throws IOException {
@@ -83,7 +83,7 @@ final class ShardService implements AutoCloseable {
     ServiceMember first = hosts.get(0);
     String ids = hosts.stream().map(host -> " " + host.id()).collect(Collectors.joining());
     SHARDS.forEach(shard -> order(first, "create " + shard + ids));
-    order(first, "raise-version");
+    order(first, "migrate 2");
     for (long group : GROUPS) {
       hosts.forEach(host -> host.call("leases " + group));
       await(first, "leases " + group, "true");

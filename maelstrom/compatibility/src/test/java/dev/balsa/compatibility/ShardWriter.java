@@ -9,8 +9,8 @@ import static dev.balsa.compatibility.ShardService.await;
 import static dev.balsa.compatibility.ShardService.order;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.compatibility.ShardCluster.Code;
 import dev.balsa.compatibility.ShardCluster.Round;
+import dev.balsa.compatibility.consumer.Code;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -20,27 +20,29 @@ final class ShardWriter {
   /** An alarm that is not due while the stored data is in use. */
   private static final Duration FAR_AWAY = Duration.ofDays(100 * 365);
 
+  private static final List<Long> ON_SQLITE_AND_ROCKSDB = List.of(1L, 3L);
+
   private final ShardCluster cluster;
   private final Round round;
   private final int level;
   private final ShardService service;
-  private final Level3Service level3;
+  private final ShardOperations operations;
   private final ServiceMember first;
   private final ServiceMember second;
 
   ShardWriter(ShardCluster cluster, Round round) {
     this.cluster = cluster;
     this.round = round;
-    level = Build.newestRelease().featureLevel();
+    level = cluster.service.release.liftedLevel();
     service = cluster.service;
-    level3 = new Level3Service(service);
+    operations = new ShardOperations(service);
     first = cluster.first;
     second = cluster.second;
   }
 
   /** Leaves snapshots on the first host, and on the second a log to replay. */
   void fill(Build writer) throws IOException {
-    Code previous = new Code(round.version() - 1, 0, 0);
+    Code previous = Code.of(round.version() - 1).withoutSkips();
     cluster.start(first, writer, previous);
     cluster.start(second, writer, previous);
     if (round.number() == 1) {
@@ -48,7 +50,7 @@ final class ShardWriter {
     }
     service.openSessions();
     service.write(first);
-    level3.haltAndSkip(first);
+    operations.haltAndSkip(first);
     round.ordered().forEach(this::createAndAwaitMigration);
     recoverAndResize(writer);
     // Every replica takes a snapshot after a skip, so the entries to replay must follow it.
@@ -56,7 +58,7 @@ final class ShardWriter {
     writeAndDelete();
     round.ordered().forEach(this::openOrderedSession);
     List.of(1L, 2L).forEach(this::transact);
-    level3.reject(first);
+    operations.reject(first);
     leaveFindings(round.diverged());
     backUp();
     leaveResizeUnfinished(round.growing());
@@ -65,9 +67,12 @@ final class ShardWriter {
   }
 
   private void found() {
-    level3.create();
+    operations.create();
     // The catalog must keep its quorum while the second host is down.
     order(first, "catalog-voters 1");
+    // Only a group whose keys are in its database gets this bound.
+    ON_SQLITE_AND_ROCKSDB.forEach(
+        shard -> cluster.inBackup.record(first, "session-bytes " + shard, "" + (4L << 30)));
     createAndAwaitMigration(REFUSING);
     createAndAwaitMigration(REPLACED);
     cluster.inBackup.record(first, "once " + REFUSING + " 1", "1");
@@ -103,20 +108,20 @@ final class ShardWriter {
     order(first, "create " + abandoned + " 1 2");
     await(second, "once " + abandoned + " 1", "1");
     second.kill();
-    Level3Service.recover(first, first, abandoned);
-    SHARDS.forEach(shard -> Level3Service.recover(first, first, shard));
+    ShardOperations.recover(first, first, abandoned);
+    SHARDS.forEach(shard -> ShardOperations.recover(first, first, shard));
     cluster.notes.record(
         first, "branch " + abandoned, "term=[1-9]\\d* index=[1-9]\\d* absent=.2. epochs=.\\d+.");
 
     cluster.start(first, writer, Code.of(round.version()));
     cluster.start(second, writer, Code.of(round.version()));
     for (long shard : SHARDS) {
-      Level3Service.discard(first, shard, second);
-      Level3Service.resize(first, shard, "1 2");
+      ShardOperations.discard(first, shard, second);
+      ShardOperations.resize(first, shard, "1 2");
       cluster.onBothHosts.record(second, "recoveries " + shard, "" + round.number());
     }
     // This replica is not discarded, so the catalog keeps its report.
-    Level3Service.awaitUnexpected(first, abandoned, second);
+    ShardOperations.awaitUnexpected(first, abandoned, second);
   }
 
   /** Skips a command automatically, and runs a migration that one shard refuses. */
@@ -157,7 +162,7 @@ final class ShardWriter {
   private void leaveFindings(long shard) {
     order(first, "create " + shard + " 1 2");
     assertThat(first.call("send " + shard + " diverge key")).isEqualTo("1");
-    assertThat(Level3Service.check(first, shard)).startsWith("UNDECIDED");
+    assertThat(ShardOperations.check(first, shard)).startsWith("UNDECIDED");
     await(second, "undecided " + shard, "[1, 2]");
     cluster.onBothHosts.put("undecided " + shard, "[1, 2]");
     order(first, "snapshot " + shard);
@@ -174,7 +179,7 @@ final class ShardWriter {
   }
 
   private void backUp() {
-    cluster.notes.put("hashes", level3.checkStates(first).toString());
+    cluster.notes.put("hashes", operations.checkStates(first).toString());
     String contents = first.call("backup " + cluster.backup(round));
     int version = round.version();
     assertThat(contents)
@@ -199,7 +204,7 @@ final class ShardWriter {
   /** Reads on the second host, so that it has every entry before the first compacts its logs. */
   void recordAnswers() {
     service.answers().forEach(cluster.inBackup::put);
-    level3.answers().forEach(cluster.inBackup::put);
+    operations.answers().forEach(cluster.inBackup::put);
     SHARDS.forEach(shard -> cluster.inBackup.record(second, "state " + shard, "local=[1-9].*"));
     for (long group : GROUPS) {
       cluster.onBothHosts.record(second, "settings " + group, ".* version \\d");

@@ -30,6 +30,8 @@ enum StoredData {
   GENERATED(Build.RELEASE_310E9850, GeneratedScenario.class),
   FROZEN(FrozenScenario.class, Build.RELEASE_FFD1AF3B, Build.RELEASE_327828EA),
   KEPT(Build.RELEASE_327828EA, KeptScenario.class),
+  WAITING(Build.RELEASE_EC34E159, WaitingScenario.class),
+  RAW_NODE(Build.RELEASE_EC34E159, RawNodeScenario.class),
   PLAIN(PlainScenario.class, Build.RELEASE_1A2188A8, Build.RELEASE_327828EA),
   PENDING(PendingScenario.class, Build.RELEASE_327828EA),
   TAILS(
@@ -96,6 +98,8 @@ enum StoredData {
       case GENERATED -> new GeneratedScenario(release, home, ports.addresses(2));
       case FROZEN -> new FrozenScenario(release, home, ports.addresses(2));
       case KEPT -> new KeptScenario(release, home, ports.addresses(1));
+      case WAITING -> new WaitingScenario(home, ports.addresses(2));
+      case RAW_NODE -> new RawNodeScenario(home, ports.addresses(4));
       case PLAIN -> new PlainScenario(release, home, ports.addresses(1));
       case PENDING -> new PendingScenario(home, ports.addresses(3));
       case TAILS -> new TailScenario(release, home, ports.addresses(3));
@@ -110,7 +114,7 @@ enum StoredData {
   }
 
   boolean hasTypedEntries(Build release) {
-    return this != LOG && this != KV && release != Build.RELEASE_8B1A292;
+    return this != LOG && this != KV && this != RAW_NODE && release != Build.RELEASE_8B1A292;
   }
 
   void unpack(Build release, Path home) throws IOException {
@@ -164,6 +168,6 @@ enum StoredData {
 
   @Override
   public String toString() {
-    return name().toLowerCase(Locale.ROOT);
+    return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 }

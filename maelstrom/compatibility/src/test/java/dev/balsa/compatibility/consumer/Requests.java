@@ -47,4 +47,18 @@ final class Requests {
       }
     }
   }
+
+  static long number(String[] words, int position) {
+    return Long.parseLong(words[position]);
+  }
+
+  static String ok(CompletableFuture<?> call) {
+    call.join();
+    return "ok";
+  }
+
+  /** Does not wait for the call. The test waits for its effect. */
+  static String begun(CompletableFuture<?> call) {
+    return call.isDone() ? ok(call) : "ok";
+  }
 }

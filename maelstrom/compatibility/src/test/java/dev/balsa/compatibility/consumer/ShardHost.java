@@ -1,40 +1,50 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.compatibility.consumer;
 
-import dev.balsa.raft.lease.LeaseReads;
-import dev.balsa.raft.model.Membership;
+import static dev.balsa.compatibility.consumer.Requests.begun;
+import static dev.balsa.compatibility.consumer.Requests.number;
+import static dev.balsa.compatibility.consumer.Requests.ok;
+
+import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftHostBuilder;
 import dev.balsa.raft.node.RaftNode;
-import dev.balsa.raft.service.Applied;
-import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.remote.RemoteServer;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Arrays;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
-import java.util.function.LongFunction;
+import java.util.Set;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /**
  * A host of a sharded service. It is compiled against a release, and run on that and on the working
- * tree. Arguments: {@code REMOTE_ADDRESS PRESET serve DIR ID MEMBER...}.
+ * tree. Arguments: {@code REMOTE_ADDRESS BACKUP CODE serve DIR ID MEMBER...}, with the text of a
+ * {@link Code}. Unless {@code BACKUP} is empty, the host first restores that file.
  */
-public class ShardHost {
-  final RaftHost host;
-  final Shards<Counters.Command, Long, Counters> shards;
+public final class ShardHost {
+  private final RaftHost host;
+  private final Shards<Counters.Command, Long, Counters> shards;
 
-  ShardHost(RaftHost host, Shards<Counters.Command, Long, Counters> shards) {
+  /** The shards whose replicas cannot start in this host. */
+  private final Set<Long> blocked = ConcurrentHashMap.newKeySet();
+
+  private ShardHost(RaftHost host, Code code, String remote) throws IOException {
     this.host = host;
-    this.shards = shards;
+    shards =
+        Shards.on(host, Counters.COMMANDS, shard -> newMachine(shard, code))
+            .supportedVersion(code.version())
+            .clientAddress(remote)
+            .start();
   }
 
   public static void main(String[] arguments) throws Exception {
@@ -43,77 +53,59 @@ public class ShardHost {
 
   /** Answers the requests of the input, until it ends. */
   public static void run(String[] arguments, InputStream in, PrintStream out) throws Exception {
-    RaftHostBuilder builder = RaftHost.builder();
-    if (Boolean.parseBoolean(arguments[1])) {
-      RaftHostBuilder.class.getMethod("preset").invoke(builder); // 1a2188a8 has none
+    String remote = arguments[0];
+    String backup = arguments[1];
+    Code code = Code.parse(arguments[2]);
+    Path directory = Path.of(arguments[4]);
+    long self = Long.parseLong(arguments[5]);
+    Members members = Members.of(Arrays.copyOfRange(arguments, 6, arguments.length));
+    RaftHostBuilder builder =
+        (code.hasPreset() ? RaftHost.builder().preset() : RaftHost.builder())
+            .self(self)
+            .storage(Wal.in(WalConfig.of(directory.resolve("log")).withSegmentBytes(1 << 20)))
+            .machineDirectory(directory.resolve("machines"))
+            .transport(NettyTransport.builder().bind(members.addresses().get(self)).build())
+            .bootstrap(members)
+            .options(options -> options.balanceLeaders(false).trailingEntries(2))
+            .options(options -> options.automaticSkipsPerMinute(code.skipsPerMinute()));
+    if (!backup.isEmpty()) {
+      Shards.restore(builder.bootstrap(members, "restore-1"), Backup.open(Path.of(backup)));
     }
-    serve(
-        configure(builder, arguments),
-        arguments[0],
-        2,
-        Counters::of,
-        ShardHost::new,
-        new Requests(in, out));
-  }
-
-  static RaftHostBuilder configure(RaftHostBuilder builder, String[] arguments) throws Exception {
-    int serve = Arrays.asList(arguments).indexOf("serve");
-    Path directory = Path.of(arguments[serve + 1]);
-    long self = Long.parseLong(arguments[serve + 2]);
-    Members members = Members.of(Arrays.copyOfRange(arguments, serve + 3, arguments.length));
-    return builder
-        .self(self)
-        .storage(Wal.in(WalConfig.of(directory.resolve("log")).withSegmentBytes(1 << 20)))
-        .machineDirectory(directory.resolve("machines"))
-        .transport(NettyTransport.builder().bind(members.addresses().get(self)).build())
-        .bootstrap(members)
-        .options(options -> options.balanceLeaders(false).repair(true).trailingEntries(2));
-  }
-
-  static void serve(
-      RaftHostBuilder builder,
-      String remote,
-      int version,
-      LongFunction<Counters> machines,
-      BiFunction<RaftHost, Shards<Counters.Command, Long, Counters>, ShardHost> program,
-      Requests requests)
-      throws Exception {
     try (RaftHost host = builder.start()) {
-      Shards<Counters.Command, Long, Counters> shards =
-          Shards.on(host, Counters.COMMANDS, machines)
-              .supportedVersion(version)
-              .clientAddress(remote)
-              .start();
-      RemoteServer server =
-          RemoteServer.of(RemoteLoad.PROTOCOL, host, shards, Counters::value).bind(remote).start();
-      try (server) {
-        requests.serve(program.apply(host, shards)::answer);
+      ShardHost program = new ShardHost(host, code, remote);
+      try (var _ =
+          RemoteServer.of(RemoteLoad.PROTOCOL, host, program.shards, Counters::value)
+              .bind(remote)
+              .start()) {
+        new Requests(in, out).serve(program::answer);
       }
     }
   }
 
-  Object answer(String[] words) {
-    long[] numbers = Arrays.stream(words).skip(1).mapToLong(Long::parseLong).toArray();
+  private Counters newMachine(long shard, Code code) {
+    if (blocked.contains(shard)) {
+      throw new IllegalStateException("the test has blocked shard " + shard);
+    }
+    return Counters.of(shard, code);
+  }
+
+  private Object answer(String[] words) {
     return switch (words[0]) {
       case "groups" -> host.storedGroups().stream().sorted().toList();
       case "installed" -> host.metrics().snapshotsInstalled.value();
-      case "list" ->
-          shards.list().join().stream()
-              .map(each -> each.id() + " " + each.phase() + each.replicas() + " v" + each.version())
-              .toList();
-      case "info" -> shards.info(numbers[0]).join().phase();
-      case "create" ->
-          ok(
-              shards.create(
-                  numbers[0], Arrays.stream(numbers).skip(1).boxed().collect(Collectors.toSet())));
-      case "move" -> ok(shards.move(numbers[0], numbers[1], numbers[2]));
-      case "delete" -> ok(shards.delete(numbers[0]));
-      case "raise-version" -> ok(shards.raiseVersion(2));
-      case "raise-level" -> ok(shards.catalog().raiseFeatureLevel());
-      case "state" -> shards.read(numbers[0], ShardHost::describe).join();
-      case "alarms" -> shards.read(numbers[0], machine -> machine.value("alarms")).join();
-      case "once", "open", "session", "alarm" -> command(words[0], numbers);
-      default -> onGroup(words[0], numbers);
+      case "block" -> {
+        blocked.add(number(words, 1));
+        yield "ok";
+      }
+      case "state" -> shards.read(number(words, 1), ShardHost::describe).join();
+      case "alarms" -> shards.read(number(words, 1), machine -> machine.value("alarms")).join();
+      case "value" -> shards.read(number(words, 1), machine -> machine.value(words[2])).join();
+      case "backup", "verify", "ids", "replace" -> BackupRequests.answer(shards, words);
+      case "open", "open-bound", "open-ordered", "once", "session", "alarm" ->
+          CommandRequests.answer(shards.client(number(words, 1)), words);
+      case "send", "begin-send", "send-bound", "send-ordered" ->
+          CommandRequests.answer(shards.client(number(words, 1)), words);
+      default -> onCatalog(words);
     };
   }
 
@@ -126,55 +118,57 @@ public class ShardHost {
             machine.value("history"));
   }
 
-  private Object command(String kind, long[] numbers) {
-    TypedClient<Counters.Command, Long> client =
-        shards.client(numbers[0]).withRetryTime(Duration.ofSeconds(2));
-    Counters.Command add = new Counters.Add("local", 1);
-    return switch (kind) {
-      case "open" -> client.openSession().join().id();
-      case "once" -> value(client.proposeOnce("key-" + numbers[1], add));
-      case "session" -> value(client.proposeInSession(numbers[1], numbers[2], 0, add));
-      default -> value(client.propose(new Counters.SetAlarm(Duration.ofMillis(numbers[1]))));
+  private Object onCatalog(String[] words) {
+    return switch (words[0]) {
+      case "list" ->
+          shards.list().join().stream()
+              .map(each -> each.id() + " " + each.phase() + each.replicas() + " v" + each.version())
+              .toList();
+      case "info" -> shards.info(number(words, 1)).join().phase();
+      case "version" -> shards.info(number(words, 1)).join().version();
+      case "problem" -> shards.info(number(words, 1)).join().problem();
+      case "placement" ->
+          shards
+              .info(number(words, 1))
+              .thenApply(info -> info.phase() + " " + info.replicas())
+              .join();
+      case "unexpected" ->
+          shards.unexpectedReplicas().join().stream()
+              .map(each -> "shard " + each.shard() + " on " + each.host())
+              .toList();
+      case "create" -> ok(shards.create(number(words, 1), hosts(words, 2)));
+      case "resize" -> ok(shards.resize(number(words, 1), hosts(words, 2)));
+      case "begin-resize" -> begun(shards.resize(number(words, 1), hosts(words, 2)));
+      case "delete" -> ok(shards.delete(number(words, 1)));
+      case "recover" ->
+          ok(shards.planRecovery(number(words, 1), number(words, 2)).thenCompose(shards::recover));
+      case "discard" -> ok(shards.discardReplica(number(words, 1), number(words, 2)));
+      case "catalog-voters" -> ok(shards.setCatalogVoters(hosts(words, 1)));
+      case "migrate" -> migrate((int) number(words, 1));
+      case "raise-level" -> ok(shards.catalog().raiseFeatureLevel());
+      default -> GroupRequests.answer(node(number(words, 1)), words);
     };
   }
 
-  private Object onGroup(String kind, long[] numbers) {
-    RaftNode<?> node =
-        numbers[0] == Shards.CATALOG_GROUP
-            ? shards.catalog()
-            : shards.replica(numbers[0]).join().node();
-    return switch (kind) {
-      case "leader" -> node.status().leader();
-      case "transfer" -> ok(node.transferLeadership(numbers[1]));
-      case "snapshot" -> ok(node.takeSnapshot());
-      case "hears" ->
-          node.status().progress().stream()
-              .anyMatch(peer -> peer.id() == numbers[1] && peer.active());
-      case "leases" -> {
-        node.setLeaseReads(LeaseReads.ofMillis(200));
-        yield node.status().membership().leaseReads().equals(LeaseReads.ofMillis(200));
+  /** "ok", or the code of a refused migration. */
+  private String migrate(int version) {
+    try {
+      return ok(shards.raiseVersion(version));
+    } catch (CompletionException e) {
+      if (e.getCause() instanceof RefusedException refused
+          && refused.code().equals(RefusedException.MIGRATION_REFUSED)) {
+        return refused.code();
       }
-      case "level" -> current(node).featureLevel();
-      case "settings" -> {
-        Membership membership = current(node);
-        yield "%s %s version %s"
-            .formatted(membership.founding(), membership.leaseReads(), node.applicationVersion());
-      }
-      default -> throw new IllegalArgumentException("unknown request: " + kind);
-    };
+      throw e;
+    }
   }
 
-  static Membership current(RaftNode<?> node) {
-    node.read(() -> true).join();
-    return node.status().membership();
+  private RaftNode<?> node(long group) {
+    // Shards does not hand out a halted replica.
+    return host.find(group).orElseGet(() -> shards.replica(group).join().node());
   }
 
-  private static long value(CompletableFuture<Applied<Long>> applied) {
-    return applied.join().value();
-  }
-
-  static String ok(CompletableFuture<?> future) {
-    future.join();
-    return "ok";
+  private static Set<Long> hosts(String[] words, int first) {
+    return Arrays.stream(words).skip(first).map(Long::valueOf).collect(Collectors.toSet());
   }
 }

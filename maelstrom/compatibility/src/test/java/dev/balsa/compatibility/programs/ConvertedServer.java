@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.compatibility.programs;
 
-import dev.balsa.compatibility.consumer.Unexported;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.impl.RunningHost;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.remote.Protocol;
@@ -13,16 +13,13 @@ import dev.balsa.server.ShardedServer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
-import java.util.Arrays;
-import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /**
- * The sharded successor of {@link ServerProgram}. It may use only the API of 339cf3b4.
+ * The sharded successor of {@link ServerProgram}.
  *
- * <p>Arguments: those of {@link ServerProgram}, then {@code --}, then further flags.
+ * <p>Arguments: those of {@link ServerProgram}.
  */
 public final class ConvertedServer {
   private final ShardedServer<Amount, Long, MemoryTotal> server;
@@ -37,17 +34,12 @@ public final class ConvertedServer {
 
   /** Answers the requests of the input, until it ends. */
   public static void run(String[] arguments, InputStream in, PrintStream out) throws IOException {
-    int separator = Arrays.asList(arguments).indexOf("--");
-    String[] flags =
-        ServerProgram.flags(
-            Arrays.copyOf(arguments, separator),
-            Arrays.copyOfRange(arguments, separator + 1, arguments.length));
     Protocol<Amount, Long, Long, Long> protocol =
         new Protocol<>(Amount.CODEC, Codec.LONG, Codec.LONG, Codec.LONG);
     try (var server =
         BalsaServer.sharded(
                 protocol, shard -> new MemoryTotal(), (machine, query) -> machine.state().value())
-            .start(flags)) {
+            .start(ServerProgram.flags(arguments))) {
       ServerProgram.serve(in, out, new ConvertedServer(server)::answer);
     }
   }
@@ -83,7 +75,6 @@ public final class ConvertedServer {
   }
 
   private static Membership storedMembership(RaftHost host, long group) {
-    var log = (CompletableFuture<?>) Unexported.call(host, "inspect", group, Long.MAX_VALUE);
-    return (Membership) Unexported.call(((Optional<?>) log.join()).orElseThrow(), "membership");
+    return RunningHost.of(host).inspect(group, Long.MAX_VALUE).join().orElseThrow().membership();
   }
 }

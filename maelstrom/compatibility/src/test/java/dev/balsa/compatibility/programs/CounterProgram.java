@@ -23,8 +23,8 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Stands in for {@link ServiceProgram} on 8b1a292, which has no typed machines, and may use only
- * that API. It has the same arguments, but one group and fewer requests.
+ * Stands in for {@link ServiceProgram} on the data of 8b1a292, which had no typed machines. It has
+ * the same arguments, but one group and fewer requests.
  */
 @NullMarked
 public final class CounterProgram implements StateMachine<Long> {

@@ -12,6 +12,7 @@ import dev.balsa.raft.spi.DirectoryState;
 import dev.balsa.raft.spi.GroupChange;
 import dev.balsa.raft.spi.GroupWrite;
 import dev.balsa.raft.spi.LogEngine;
+import dev.balsa.raft.spi.SkipId;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import dev.balsa.raft.wal.Wal;
 import java.io.IOException;
@@ -20,10 +21,11 @@ import java.util.Map;
 
 /**
  * Writes and prints tombstones and {@code member.state}, in a directory that {@link LogProgram}
- * created. It may use only the API of c2f0d16d.
+ * created.
  *
- * <p>Arguments: {@code write DIR GROUP}, which deletes GROUP and readmits GROUP + 1, or {@code
- * print DIR}.
+ * <p>Arguments: {@code write DIR GROUP} deletes GROUP and readmits GROUP + 1, and {@code print DIR}
+ * prints that. {@code unfinished DIR GROUP} prints the unfinished skips, repairs and restores, and
+ * replaces them by some of GROUP and the three groups after it.
  */
 public final class DirectoryProgram {
   private static final int LAST_GROUP = 99;
@@ -32,10 +34,10 @@ public final class DirectoryProgram {
 
   public static void main(String[] arguments) throws IOException {
     try (Wal wal = Wal.open(LogProgram.config(arguments[1]))) {
-      if (arguments[0].equals("write")) {
-        write(wal, Long.parseLong(arguments[2]));
-      } else {
-        print(wal);
+      switch (arguments[0]) {
+        case "write" -> write(wal, Long.parseLong(arguments[2]));
+        case "unfinished" -> replaceUnfinished(wal, Long.parseLong(arguments[2]));
+        default -> print(wal);
       }
     }
   }
@@ -92,5 +94,37 @@ public final class DirectoryProgram {
         state.isReplacement(),
         state.formerGroups(),
         state.bootMarks());
+  }
+
+  private static void replaceUnfinished(Wal wal, long group) throws IOException {
+    DirectoryState state = wal.directoryState();
+    printUnfinished(state);
+    List<DirectoryState.Skip> skips =
+        List.of(
+            new DirectoryState.Skip(group, new SkipId(-7, 8, 9), false),
+            new DirectoryState.Skip(group + 1, new SkipId(4, 5, 6), true));
+    wal.store(
+        state
+            .skipping(skips)
+            .withdrawing(List.of(group + 2), "finding " + group)
+            .superseded(List.of(group + 3))
+            .onceOutdated()
+            .restoring(true));
+  }
+
+  private static void printUnfinished(DirectoryState state) {
+    for (DirectoryState.Skip skip : state.skips()) {
+      SkipId id = skip.entry();
+      System.out.printf(
+          "group %d skips %d/%d/%d, decided %b%n",
+          skip.group(), id.founding(), id.term(), id.index(), skip.isDecided());
+    }
+    System.out.printf(
+        "%s: withdrawn %s, superseded %s, outdated %b, restoring %b%n",
+        state.finding(),
+        state.withdrawnGroups(),
+        state.supersededGroups(),
+        state.wasOutdated(),
+        state.isRestoring());
   }
 }

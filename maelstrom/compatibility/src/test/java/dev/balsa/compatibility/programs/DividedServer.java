@@ -19,7 +19,7 @@ import java.util.Set;
 
 /**
  * A sharded service whose shards can be copied. Odd shards are on the heap, and even ones are
- * durable. It may use only the API of 9a140618.
+ * durable.
  *
  * <p>Arguments: those of {@link ServerProgram}.
  */

@@ -18,8 +18,7 @@ import java.nio.file.Path;
 import java.util.concurrent.CompletionException;
 
 /**
- * Runs the machine of a generated SQLite project, whose classes lie beside the data directory. It
- * may use only the API of 310e9850.
+ * Runs the machine of a generated SQLite project, whose classes lie beside the data directory.
  *
  * <p>Arguments: those of {@link ServerProgram}.
  */
@@ -64,8 +63,11 @@ public final class GeneratedServer {
       var constructor = project.loadClass(PACKAGE + "SampleMachine").getDeclaredConstructor();
       constructor.setAccessible(true);
       var machine = (JdbcMachine<Object, Object>) constructor.newInstance();
+      // With the check, a service in a class folder is not founded.
+      boolean checksRelease = Files.exists(jar) || Files.exists(Path.of(arguments[1]));
       try (var server =
           BalsaServer.of(protocol, machine, GeneratedServer::ask)
+              .host(host -> host.options(options -> options.checkRelease(checksRelease)))
               .start(ServerProgram.flags(arguments))) {
         ServerProgram.serve(in, out, new GeneratedServer(project, server.group())::answer);
       }

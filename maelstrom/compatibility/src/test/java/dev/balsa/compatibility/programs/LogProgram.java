@@ -31,8 +31,7 @@ import java.util.Random;
 import java.util.UUID;
 
 /**
- * Writes and prints a write-ahead log. {@code LogScenario} runs it with the jars of each build, so
- * it may use only the API of 8b1a292.
+ * Writes and prints a write-ahead log. {@code LogScenario} runs it with the jars of each build.
  *
  * <p>Arguments: {@code write DIR}, {@code print DIR}, {@code boot-epoch DIR}, {@code
  * write-with-repair DIR} (not with 8b1a292), or {@code cluster-id TOKEN MEMBER...}.

@@ -21,7 +21,7 @@ import java.util.stream.LongStream;
 
 /**
  * Prints how many tombstones a log has, adds 10,000, and writes until all earlier segments are
- * gone. It may use only the API of c2f0d16d.
+ * gone.
  *
  * <p>Argument: the log's directory.
  */

@@ -28,8 +28,7 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A host without the preset, whose groups run {@link Prices}. It may use only the API of 1a2188a8,
- * except in the requests "pending", "strict" and "check".
+ * A host without the preset, whose groups run {@link Prices}.
  *
  * <p>Arguments: {@code serve DIR ID MEMBER...}. It answers each line of its input with one line.
  */
@@ -60,7 +59,6 @@ public final class PlainHost {
             .machineDirectory(directory.resolve("machines"))
             .transport(NettyTransport.builder().bind(members.addresses().get(self)).build())
             .bootstrap(members)
-            .options(options -> options.balanceLeaders(false)) // the tests choose the leaders
             .start()) {
       PlainHost program = new PlainHost(host);
       for (long group : host.storedGroups()) {
@@ -100,8 +98,6 @@ public final class PlainHost {
       case "level" -> node.status().membership().featureLevel();
       case "strict" -> node.read(() -> GroupSettings.of(node).isStrict()).join();
       case "check" -> node.checkState().join().verdict();
-      case "leads" -> node.readyTerm() > 0;
-      case "transfer" -> ok(node.transferLeadership(Long.parseLong(words[2])));
       case "snapshot" -> ok(node.takeSnapshot());
       case "raise" -> ok(node.raiseFeatureLevel());
       default -> throw new IllegalArgumentException("unknown request " + words[0]);

@@ -20,7 +20,7 @@ import org.rocksdb.RocksDBException;
 
 /**
  * Counts the sales at each price, in ways that strict mode refuses or treats differently. A command
- * is a price, and returns its row. It may use only the API of 1a2188a8.
+ * is a price, and returns its row.
  */
 @NullMarked
 interface Prices extends StateMachine<Applied<String>> {

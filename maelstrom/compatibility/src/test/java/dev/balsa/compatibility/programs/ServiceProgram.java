@@ -3,7 +3,6 @@ package dev.balsa.compatibility.programs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.balsa.compatibility.consumer.Unexported;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.GroupDeletedException;
 import dev.balsa.raft.node.Members;
@@ -18,6 +17,7 @@ import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.wal.LogBackup;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
+import dev.balsa.raft.wal.engine.OfflineRecovery;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -34,8 +34,7 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 
 /**
- * A library user's service, which the compatibility tests run with the jars of different builds. It
- * may use only the API of c2f0d16d, except in the request "conflict" and in {@link RepairRequests}.
+ * A library user's service, which the compatibility tests run with the jars of different builds.
  * Groups with an odd id run a {@link MemoryTotal}, the others a {@link DurableTotal}.
  *
  * <p>Arguments: {@code export DIR FILE}, {@code force DIR}, {@code restore FILE GROUP}, or {@code
@@ -66,8 +65,8 @@ public final class ServiceProgram {
   public static void run(String[] arguments, InputStream in, PrintStream out) throws IOException {
     Path path = Path.of(arguments[1]);
     switch (arguments[0]) {
-      case "export" -> Unexported.call(recovery(path), "exportBackup", Path.of(arguments[2]));
-      case "force" -> Unexported.call(recovery(path), "forceMembership");
+      case "export" -> OfflineRecovery.of(log(path)).exportBackup(Path.of(arguments[2]));
+      case "force" -> OfflineRecovery.of(log(path)).forceMembership();
       case "restore" -> {
         LogBackup backup = LogBackup.open(path);
         MemoryTotal machine = new MemoryTotal();
@@ -203,17 +202,5 @@ public final class ServiceProgram {
   static String receipt(CompletableFuture<Applied<Long>> call) {
     Applied<Long> applied = call.join();
     return applied.value() + " at " + applied.index();
-  }
-
-  /** The class has another package in preview 14 than in the working tree. */
-  private static Object recovery(Path path) throws IOException {
-    boolean hasMoved = Wal.class.getResource("OfflineRecovery.class") == null;
-    try {
-      return Class.forName("dev.balsa.raft.wal." + (hasMoved ? "engine." : "") + "OfflineRecovery")
-          .getMethod("of", WalConfig.class)
-          .invoke(null, log(path));
-    } catch (ReflectiveOperationException e) {
-      throw new IOException(e);
-    }
   }
 }

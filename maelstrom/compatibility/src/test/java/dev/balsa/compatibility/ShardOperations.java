@@ -8,18 +8,16 @@ import static dev.balsa.raft.waiting.Waits.await;
 import static dev.balsa.raft.waiting.Waits.awaitNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.compatibility.consumer.Level3Host;
-import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
 /**
- * Uses what feature level 3 adds on a {@link ShardService}, through {@link Level3Host}. Each step
+ * Rejections, skips, state checks, recoveries and resizes on a {@link ShardService}. Each step
  * asserts that it has had its effect.
  */
-final class Level3Service {
+final class ShardOperations {
   private static final long HEAP = 4;
 
   private static final List<Long> SQL_SHARDS = List.of(1L, 2L);
@@ -29,12 +27,8 @@ final class Level3Service {
   /** Each request whose answer is in the replicated state, and that answer. */
   private final Map<String, String> answers = new LinkedHashMap<>();
 
-  Level3Service(ShardService service) {
+  ShardOperations(ShardService service) {
     this.service = service;
-  }
-
-  void start(ServiceMember host, Build build) throws IOException {
-    service.start(host, build, Level3Host.class, "");
   }
 
   /** Each request so far whose answer is stored, and that answer. */

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 /**
  * What {@link ServerScenario} adds from level 7: a full session table, JSON and a backup folder.
  */
-final class Level7Data {
+final class ServerCalls {
   private static final String FULL = "LIMIT_REACHED";
   private static final String BACKUP = "\\d{8}T\\d{6}Z-index-\\d+\\.tar\\.gz";
 
@@ -24,11 +24,17 @@ final class Level7Data {
   private final Answers answers;
   private final Answers json;
 
-  Level7Data(Path home, ServiceMember first, Answers answers) throws IOException {
+  ServerCalls(Path home, ServiceMember first, Answers answers) throws IOException {
     this.home = home;
     this.first = first;
     this.answers = answers;
     json = new Answers(home.resolve("json.txt"));
+  }
+
+  /** With these, a member keeps one recent backup. */
+  List<String> backupFlags() {
+    return List.of(
+        "--backup.dir=" + home.resolve("backups"), "--backup.interval=1s", "--backup.keep=1");
   }
 
   /** Makes room for the keys of this round. */
@@ -91,7 +97,7 @@ final class Level7Data {
   /** By name only, because the member deletes files meanwhile. */
   private List<Path> backups() {
     return list(home.resolve("backups"))
-        .flatMap(Level7Data::list)
+        .flatMap(ServerCalls::list)
         .filter(file -> file.getFileName().toString().matches(BACKUP))
         .toList();
   }

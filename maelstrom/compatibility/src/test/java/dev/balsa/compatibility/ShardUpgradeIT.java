@@ -5,6 +5,7 @@ import static dev.balsa.compatibility.ShardService.await;
 import static dev.balsa.compatibility.ShardService.order;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.compatibility.consumer.Code;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Timeout;
@@ -18,13 +19,13 @@ import org.junit.jupiter.params.provider.MethodSource;
  * states, and recovers and resizes a shard, with the other build as its peer.
  */
 @Timeout(value = 900, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-class Level3UpgradeIT {
+class ShardUpgradeIT {
   /** A SQLite shard outside the load, because it loses its quorum. */
   private static final long RECOVERED = 5;
 
   @TempDir private Path home;
   private ShardService service;
-  private Level3Service level3;
+  private ShardOperations operations;
   private int level;
   private int recoveries;
 
@@ -39,16 +40,16 @@ class Level3UpgradeIT {
   @MethodSource("dev.balsa.compatibility.Build#live")
   void upgradeAndRollbackApplyEachCommandOnce(Build release) throws Exception {
     service = new ShardService(home, release, 3);
-    level3 = new Level3Service(service);
+    operations = new ShardOperations(service);
     level = release.featureLevel();
     for (ServiceMember host : service.hosts) {
-      level3.start(host, release);
+      service.start(host, release, Code.WITHOUT_MIGRATIONS, "");
     }
     ServiceMember first = service.hosts.get(0);
-    level3.create();
+    operations.create();
     order(first, "create " + RECOVERED + " 1 2");
-    level3.reject(first);
-    level3.haltAndSkip(first);
+    operations.reject(first);
+    operations.haltAndSkip(first);
     service.startClient(release);
     service.startLoad();
 
@@ -67,23 +68,23 @@ class Level3UpgradeIT {
     start(first, build);
     ShardService.assertInstalledEveryShard(first);
     service.moveLeadersTo(first);
-    level3.reject(first);
-    level3.checkStates(first);
+    operations.reject(first);
+    operations.checkStates(first);
     // A halted shard fails the client's calls.
     service.stopLoad();
-    level3.haltAndSkip(first);
+    operations.haltAndSkip(first);
     service.startLoad();
 
     // The third host runs the other build throughout the recovery and the resizes.
-    Level3Service.resize(first, RECOVERED, "1 2");
+    ShardOperations.resize(first, RECOVERED, "1 2");
     recoveries++;
     String write = "once " + RECOVERED + " " + recoveries;
     assertThat(second.call(write)).isEqualTo("" + recoveries);
     second.kill();
-    Level3Service.recover(third, first, RECOVERED);
+    ShardOperations.recover(third, first, RECOVERED);
     start(second, build);
-    Level3Service.discard(third, RECOVERED, second);
-    Level3Service.resize(third, RECOVERED, "1 2 3");
+    ShardOperations.discard(third, RECOVERED, second);
+    ShardOperations.resize(third, RECOVERED, "1 2 3");
     await(third, "recoveries " + RECOVERED, "" + recoveries);
     assertThat(third.call(write)).isEqualTo("" + recoveries);
 
@@ -91,13 +92,13 @@ class Level3UpgradeIT {
     start(third, build);
     assertThat(third.call("state " + RECOVERED)).startsWith("local=" + recoveries + " ");
     assertThat(service.addRemotely(1, "decline")).contains("DECLINED: declined: at index");
-    level3.checkStates(third);
+    operations.checkStates(third);
   }
 
   private void start(ServiceMember host, Build build) throws Exception {
-    level3.start(host, build);
+    service.start(host, build, Code.WITHOUT_MIGRATIONS, "");
     service.verify(host, level);
-    level3.verify(host);
+    operations.verify(host);
     service.write(host);
   }
 }
