@@ -72,7 +72,9 @@
               <mainClass>${package}.${className}Server</mainClass>
               <addClasspath>true</addClasspath>
               <classpathPrefix>dependency/</classpathPrefix>
-              <useUniqueVersions>false</useUniqueVersions>
+              <!-- Without versions, so that a deployed jar also starts with newer libraries. -->
+              <classpathLayoutType>custom</classpathLayoutType>
+              <customClasspathLayout>#[[$${artifact.artifactId}$${dashClassifier?}.$${artifact.extension}]]#</customClasspathLayout>
             </manifest>
             <manifestEntries>
               <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
@@ -91,6 +93,10 @@
             </goals>
             <configuration>
               <includeScope>runtime</includeScope>
+              <!-- After an upgrade, each jar replaces its older version. -->
+              <stripVersion>true</stripVersion>
+              <overWriteReleases>true</overWriteReleases>
+              <overWriteSnapshots>true</overWriteSnapshots>
             </configuration>
           </execution>
         </executions>
