@@ -77,7 +77,7 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <!-- The number of the preview that this source becomes; see "Releasing" in CONTRIBUTING.md. The scripts read this line. -->
-    <balsa.preview>15</balsa.preview>
+    <balsa.preview>16</balsa.preview>
     <!-- Set by raft-algorithm, so that a new commit does not change its jar and compile raft-core again. -->
     <release.record.skip>false</release.record.skip>
 
@@ -107,7 +107,7 @@
     <jose4j.version>0.9.7</jose4j.version>
     <jna.version>5.19.1</jna.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <!-- Preview 14 must open the files. It cannot read large tables of 11.14, even in an old format version. -->
+    <!-- Preview 15 must open the files. It cannot read large tables of 11.14, even in an old format version. -->
     <rocksdb.version>8.8.1</rocksdb.version>
     <!-- A stored command must apply as it did. 3.55 accepts some writes with foreign keys that this version rejects. -->
     <sqlite.version>3.53.4.0</sqlite.version>

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -44,11 +45,12 @@ class GatedFeatureTest {
   }
 
   @Test
-  void theTableIsSortedAndEndsAtTheSupportedLevel() {
+  void theTableIsSortedAndHasEveryReleasedLevel() {
+    int unreleased = RaftHost.supportedFeatureLevel();
     assertThat(Stream.of(GatedFeature.values()).map(GatedFeature::level).toList())
         .isSorted()
-        .startsWith(1)
-        .endsWith(RaftHost.supportedFeatureLevel());
+        .containsAll(IntStream.range(1, unreleased).boxed().toList())
+        .allMatch(level -> level >= 1 && level <= unreleased);
   }
 
   @Test

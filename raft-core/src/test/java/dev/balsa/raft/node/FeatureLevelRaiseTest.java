@@ -164,7 +164,7 @@ class FeatureLevelRaiseTest {
 
   @ParameterizedTest
   @CsvSource({
-    "7, 'it supports feature level 7, and this release needs 8. Upgrade all members to preview 14'",
+    "7, 'it supports feature level 7, and this release needs 8. Stop all members, and start them'",
     "-1, make the transport carry Handshake.featureLevel"
   })
   void aPeerBelowThePreviousLevelIsRefusedWithTheRemedy(int reported, String message) {

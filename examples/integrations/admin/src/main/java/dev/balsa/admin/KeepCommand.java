@@ -79,9 +79,6 @@ final class KeepCommand implements Runnable {
     if (!kept.pinned().isEmpty()) {
       tool.terminal.notice("pinned by their hashes: " + String.join(", ", kept.pinned()));
     }
-    if (kept.endsRollback()) {
-      tool.terminal.notice("a build with this file cannot run on preview 14 of Balsa");
-    }
     tool.terminal.done(
         "kept the release %s of version %s as %s; commit that file"
             .formatted(kept.hash(), version, target));

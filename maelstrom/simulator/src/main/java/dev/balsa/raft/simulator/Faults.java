@@ -383,9 +383,9 @@ public final class Faults {
 
   /**
    * These faults, on a cluster that is upgraded from an older feature level. All hosts start
-   * limited to this level, and restart without the limit. From the previous release's level they
-   * restart one at a time, and half of the seeds also roll them back once. From a lower one they
-   * restart together. Most seeds then raise the level. By default hosts have no limit.
+   * limited to this level, and restart without the limit. From level 8 on they restart one at a
+   * time, and half of the seeds also roll them back once. From a lower one they restart together.
+   * Most seeds then raise the level. By default hosts have no limit.
    *
    * @param level a level at which the service works; with shards at least 2
    * @throws IllegalArgumentException unless the level is 0 to {@link

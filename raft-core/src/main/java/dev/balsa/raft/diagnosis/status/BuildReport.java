@@ -21,14 +21,6 @@ record BuildReport(long group, Map<String, String> findings) {
     return new BuildReport(replica.group(), findings);
   }
 
-  /** As preview 14 reads it, which knows only the hash of the machine's jar. */
-  BuildReport withoutJars() {
-    Map<String, String> brief = new TreeMap<>(findings);
-    brief.computeIfPresent(
-        Evidence.RELEASE.name(), (key, text) -> text.replaceFirst("(\\S+ \\S+) .*", "$1"));
-    return new BuildReport(group, brief);
-  }
-
   /** A copy of the report, whose findings about the build are these. */
   static ReplicaReport replaceIn(ReplicaReport replica, Map<String, String> build) {
     Map<String, String> all = new TreeMap<>(replica.findings());

@@ -315,7 +315,7 @@ public final class HostReport {
       write(out, RELEASE, releases);
       List<BuildReport> builds =
           replicas.stream().map(BuildReport::of).filter(it -> !it.findings().isEmpty()).toList();
-      write(out, BUILD, builds.stream().map(BuildReport::withoutJars).toList());
+      write(out, BUILD, List.of()); // unused, but readers find a section by its position
       write(out, Codec.STRING, List.copyOf(engines));
       write(out, BUILD, builds);
     } catch (IOException e) {
@@ -352,12 +352,10 @@ public final class HostReport {
               read(in, UNFINISHED),
               read(in, RELEASE),
               List.of());
+      read(in, BUILD);
+      report.engines.addAll(read(in, Codec.STRING));
       Map<Long, Map<String, String>> builds = new TreeMap<>();
       read(in, BUILD).forEach(each -> builds.put(each.group(), each.findings()));
-      report.engines.addAll(read(in, Codec.STRING));
-      if (in.available() > 0) { // the report of preview 14 ends here
-        read(in, BUILD).forEach(each -> builds.put(each.group(), each.findings()));
-      }
       report.replicas.replaceAll(
           each -> BuildReport.replaceIn(each, builds.getOrDefault(each.group(), Map.of())));
       return report;

@@ -10,11 +10,11 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class HostSettings {
   /** The highest feature level that this release supports. */
-  public static final int FEATURE_LEVEL = 9;
+  public static final int FEATURE_LEVEL = 10;
 
   /**
-   * The lowest level that this release runs at: that of the release before it. A group below it is
-   * lifted to it, and a peer that supports less is refused.
+   * The lowest level that this release runs at. A group below it is lifted to it, and a peer that
+   * supports less is refused.
    */
   public static final int LOWEST_FEATURE_LEVEL = 8;
 

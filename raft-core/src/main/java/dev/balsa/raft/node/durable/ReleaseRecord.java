@@ -42,9 +42,6 @@ final class ReleaseRecord {
 
   static final String FILE = "balsa.release";
 
-  /** Preview 14 reads only this much, so the first line is padded to it. */
-  private static final int FIRST_LINE_BYTES = 256;
-
   private static final int MAX_BYTES = 1 << 20;
 
   private static final Pattern TEXT =
@@ -256,10 +253,8 @@ final class ReleaseRecord {
     if (id == null || id.jarHash().isEmpty()) {
       return null;
     }
-    String line =
-        "%s version %s method 1 hash %s"
-            .formatted(foundingAt(index), control.version(), id.jarHash());
-    return line + " ".repeat(FIRST_LINE_BYTES - line.length()) + "\n" + id;
+    return "%s version %s method 1 hash %s\n%s"
+        .formatted(foundingAt(index), control.version(), id.jarHash(), id);
   }
 
   private void store(@Nullable String line) {

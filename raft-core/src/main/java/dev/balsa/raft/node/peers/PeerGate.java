@@ -394,7 +394,7 @@ public final class PeerGate implements Transport.Listener {
   private String tooOld(int supported) {
     return supported == Transport.Handshake.UNKNOWN_FEATURE_LEVEL
         ? "its handshake has no feature level; make the transport carry Handshake.featureLevel"
-        : "it supports feature level %s, and this release needs %s. Upgrade all members to preview 14 first, or stop them all and start them with this release"
+        : "it supports feature level %s, and this release needs %s. Stop all members, and start them with this release"
             .formatted(supported, context.lowestFeatureLevel);
   }
 

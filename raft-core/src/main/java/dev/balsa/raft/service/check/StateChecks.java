@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service.check;
 
-import static dev.balsa.raft.model.GatedFeature.RECORDED_FACTS;
-
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.RoleType;
@@ -168,9 +166,7 @@ public final class StateChecks implements GroupPart {
     } else {
       // A replaced state still has the findings that name this member, and so does a restart.
       long loads = control.loads();
-      // Preview 14 also names a member of which only the sessions differ.
-      boolean isTrusted = rechecks == 0 && RECORDED_FACTS.isOn(status.membership().featureLevel());
-      boolean isCompared = comparedLoads == loads || (isTrusted && local.hasViewed(loads));
+      boolean isCompared = comparedLoads == loads || (rechecks == 0 && local.hasViewed(loads));
       isRecheckDue = !isCompared && status.leader() != 0 && context.options.refuseWhenOdd();
     }
   }

@@ -68,8 +68,7 @@ final class LevelObstacles {
             .toList();
     if (!silent.isEmpty()) {
       return refuse(
-          "%s does not answer, or supports only level 8; upgrade and start, or remove, each of them"
-              .formatted(String.join(", ", silent)));
+          "%s does not answer; start or remove each of them".formatted(String.join(", ", silent)));
     }
     MachineFacts facts = control.facts().orElseThrow();
     String differences = facts.differences(poll.answers);

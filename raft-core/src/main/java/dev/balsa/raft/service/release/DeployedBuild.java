@@ -37,14 +37,8 @@ public final class DeployedBuild implements Closeable {
    * @param isCarried whether it is the release that the build carries, and not the build's own
    * @param copied the artifacts that are copied beside the machine's jar
    * @param pinned those that the next build must have unchanged
-   * @param endsRollback whether preview 14 cannot read the file
    */
-  public record Kept(
-      String hash,
-      boolean isCarried,
-      List<String> copied,
-      List<String> pinned,
-      boolean endsRollback) {}
+  public record Kept(String hash, boolean isCarried, List<String> copied, List<String> pinned) {}
 
   private DeployedBuild(String name, String machine, Path scratch, OpenJars open)
       throws IOException {
@@ -138,8 +132,7 @@ public final class DeployedBuild implements Closeable {
         file.id.hash(),
         isCarried,
         namesIn(file, role -> role == Role.COPY),
-        namesIn(file, role -> role == Role.PINNED || role == Role.ARGUMENT),
-        !file.isFirstFormat());
+        namesIn(file, role -> role == Role.PINNED || role == Role.ARGUMENT));
   }
 
   private ReleaseFile keepOwn(int version, List<String> copy) throws IOException {

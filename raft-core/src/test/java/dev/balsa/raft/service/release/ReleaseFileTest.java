@@ -130,8 +130,7 @@ class ReleaseFileTest {
     assertThat(versionIn(old.getClassLoader())).isEqualTo(1);
     assertThat(text(old.getResource("/db/V1.sql"))).isEqualTo("one");
     assertThat(old.getResource("/db/V2.sql")).isNull();
-    assertThat(keep(1, second.with(ReleaseFile.NAME, file)).endsRollback()).isFalse();
-    assertThat(keep(1, first).endsRollback()).isTrue();
+    assertThat(keep(1, second.with(ReleaseFile.NAME, file)).isCarried()).isTrue();
   }
 
   private int versionIn(ClassLoader loader) throws ReflectiveOperationException {
@@ -264,8 +263,7 @@ class ReleaseFileTest {
             .with("org/springframework/boot/loader/Launcher.class", "code")
             .with(folder + "/lib/api-1.0.jar", builds.compile(API.formatted(1)).zip())
             .with(folder + "/lib/json.jar", Build.EMPTY.with("org/json/Json.class", "code").zip());
-    assertThat(keep(1, boot))
-        .isEqualTo(new Kept(hash(first), false, List.of("api"), List.of(), true));
+    assertThat(keep(1, boot)).isEqualTo(new Kept(hash(first), false, List.of("api"), List.of()));
     assertThat(filesOf(builds.kept(1, boot)))
         .containsExactly("com/example/Shop.class", "db/V1.sql", "com/example/Api.class");
   }
@@ -314,7 +312,7 @@ class ReleaseFileTest {
 
     Build boot = first.movedTo("BOOT-INF/classes/").with("BOOT-INF/lib/billing.jar", other.zip());
     assertThat(keep(1, boot))
-        .isEqualTo(new Kept(hash(first), false, List.of("billing"), List.of(), true));
+        .isEqualTo(new Kept(hash(first), false, List.of("billing"), List.of()));
   }
 
   @Test
@@ -381,7 +379,7 @@ class ReleaseFileTest {
   void aJarThatIsNotRaisedGivesTheReleaseThatItCarries() throws IOException {
     Build kept = builds.kept(1, first);
     assertThat(keep(1, shop(2).plus(kept)))
-        .isEqualTo(new Kept(hash(first), true, List.of(), List.of(), true));
+        .isEqualTo(new Kept(hash(first), true, List.of(), List.of()));
     assertThat(builds.kept(1, shop(2).plus(kept)).files().get(ReleaseFile.NAME))
         .isEqualTo(kept.files().get(ReleaseFile.NAME));
   }

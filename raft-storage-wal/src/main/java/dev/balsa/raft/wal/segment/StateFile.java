@@ -249,7 +249,6 @@ public record StateFile(
         out.writeLong(group);
       }
     }
-    // Preview 14 ignores the rest, and drops it with its next write.
     for (DirectoryState.Results each : state.results()) {
       for (long field :
           List.of(

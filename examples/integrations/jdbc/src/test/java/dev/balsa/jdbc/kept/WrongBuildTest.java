@@ -358,12 +358,12 @@ class WrongBuildTest extends Shops {
   }
 
   @Test
-  void preview14ReadsTheFileAndItsOwnIsEnforced() throws IOException {
+  void aFileOfPreview14IsEnforced() throws IOException {
     cluster.maxFeatureLevel = 8;
     begin();
     cluster.stop(3);
     Path file = cluster.releaseRecord(3);
-    String line = Files.readString(file).substring(0, 256).strip();
+    String line = Files.readAllLines(file).getFirst();
     assertThat(line)
         .isEqualTo(
             "cluster 4d group 1 generation 0 version 1 method 1 hash " + id(first).jarHash());

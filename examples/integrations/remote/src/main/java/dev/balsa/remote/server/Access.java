@@ -158,8 +158,7 @@ final class Access implements ServerInterceptor {
   }
 
   /**
-   * A member of preview 14 does not name the caller by default, so a client that failed over to it
-   * would lose a bound session. Sessions are therefore bound only at a level that it cannot run.
+   * New sessions are bound by default only from the level of {@link GatedFeature#BOUND_SESSIONS}.
    * Their commands name the caller at lower levels too, because this replica may lag behind a
    * raise.
    */

@@ -101,7 +101,7 @@ class CallersTest extends RemoteFixture {
     var host = single(server -> server);
     TestCa ca = new TestCa(directory);
     DataBlockingStub alice = stub(closing(withTls(host, ca).start()), ca, "CN=alice");
-    // It names no caller, as a member of preview 14 does by default.
+    // It names no caller.
     RemoteServer sharing = closing(withTls(host, ca).shareSessions().start());
     DataBlockingStub failedOver = stub(sharing, ca, "CN=alice");
     Request early = commandInNewSession(alice);

@@ -106,13 +106,11 @@ public final class Configurations {
   private boolean isFounding(Membership previous, Membership next) {
     return next.id().index() == firstIndex
         && !next.founding().isNone()
-        // Preview 14 marks the level as pending instead.
-        && next.withLevelPending(false)
-            .equals(
-                previous
-                    .withFounding(next.founding())
-                    .withFeatureLevel(next.featureLevel())
-                    .at(next.id()));
+        && next.equals(
+            previous
+                .withFounding(next.founding())
+                .withFeatureLevel(next.featureLevel())
+                .at(next.id()));
   }
 
   public void onTurn(Observed member, NodeView view) {

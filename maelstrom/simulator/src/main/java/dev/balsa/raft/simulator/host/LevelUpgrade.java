@@ -25,10 +25,10 @@ import org.jspecify.annotations.NullMarked;
  * rises too early. Without {@link #startAt}, all hosts support the newest level and nothing
  * happens.
  *
- * <p>From level 8, the hosts restart one at a time without the limit, and half of the seeds first
- * upgrade and roll back all hosts. From a lower one they restart together, and must lift their
- * groups to level 8. The raise is requested at a random time from the last upgrade's start on, so
- * some requests come too early. A quarter of the seeds never request it.
+ * <p>From level 8 on, the hosts restart one at a time without the limit, and half of the seeds
+ * first upgrade and roll back all hosts. From a lower one they restart together, and must lift
+ * their groups to level 8. The raise is requested at a random time from the last upgrade's start
+ * on, so some requests come too early. A quarter of the seeds never request it.
  */
 @NullMarked
 public final class LevelUpgrade {
@@ -182,7 +182,7 @@ public final class LevelUpgrade {
       cluster.violated(
           Property.OUTCOMES,
           "group %s rose to feature level %s without a raise, which prevents a rollback to level %s"
-              .formatted(group, membership.featureLevel(), LIFTED));
+              .formatted(group, membership.featureLevel(), Math.max(older, LIFTED)));
     }
     hasAnyGroupRisen = true;
     maybeCancelRollback(host);
