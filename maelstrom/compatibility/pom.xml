@@ -86,19 +86,7 @@
           <version>${project.version}</version>
           <scope>test</scope>
         </dependency>
-        <!-- Only the API of these two is compared. -->
-        <dependency>
-          <groupId>dev.balsa</groupId>
-          <artifactId>balsa-admin</artifactId>
-          <version>${project.version}</version>
-          <scope>test</scope>
-          <exclusions>
-            <exclusion>
-              <groupId>*</groupId>
-              <artifactId>*</artifactId>
-            </exclusion>
-          </exclusions>
-        </dependency>
+        <!-- Only its API is compared. -->
         <dependency>
           <groupId>dev.balsa</groupId>
           <artifactId>balsa-spring-boot-starter</artifactId>

@@ -90,8 +90,7 @@ class ApiCompatibilityIT {
   }
 
   static Stream<Arguments> integrations() {
-    return Stream.of(
-            "remote", "admin", "jdbc", "rocksdb", "micrometer", "spring-boot-starter", "server")
+    return Stream.of("remote", "jdbc", "rocksdb", "micrometer", "spring-boot-starter", "server")
         .map(name -> Arguments.of(Build.newestRelease(), name));
   }
 

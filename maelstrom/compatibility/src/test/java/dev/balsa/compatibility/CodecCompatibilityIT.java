@@ -12,7 +12,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Derived codecs write, read and refuse the same random values as those of a release. */
 class CodecCompatibilityIT {
-  /** Earlier releases have fewer collection types, and sort the maps of a snapshot. */
   @ParameterizedTest
   @MethodSource("dev.balsa.compatibility.Build#live")
   void commandsSnapshotsAndCanonicalStatesKeepTheirBytes(Build release) throws IOException {
@@ -21,12 +20,7 @@ class CodecCompatibilityIT {
 
     assertThat(actual).hasSameSizeAs(expected);
     for (int i = 0; i < expected.size(); i++) {
-      if (actual.get(i).contains("a snapshot would lose Grown.")) {
-        // The release wrote this snapshot without those components.
-        assertThat(expected.get(i)).matches("\\d+ \\w+ (snapshot|canonical|restored): bytes .*");
-      } else {
-        assertThat(actual.get(i)).isEqualTo(expected.get(i));
-      }
+      assertThat(actual.get(i)).isEqualTo(expected.get(i));
     }
     for (String outcome :
         List.of(

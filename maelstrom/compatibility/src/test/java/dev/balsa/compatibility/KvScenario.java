@@ -92,10 +92,7 @@ final class KvScenario implements Scenario {
     List<String> arguments =
         new ArrayList<>(List.of("restore", home.resolve("backup.db").toString()));
     arguments.addAll(foundingFlags("restored"));
-    if (!build.isRelease()) {
-      // The stored contents include the history, which the listed releases keep by default.
-      arguments.add("--bump-revision=0");
-    }
+    arguments.add("--bump-revision=0"); // the stored contents include the history
     if (build == Build.THIS_JVM) {
       assertThat(SnapshotCommand.run(arguments.toArray(String[]::new), name -> null)).isZero();
     } else {
