@@ -32,6 +32,12 @@
       <groupId>dev.balsa</groupId>
       <artifactId>raft-transport-netty</artifactId>
     </dependency>
+    <!-- Only for MaelstromHost. -->
+    <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>maelstrom-node</artifactId>
+      <version>${project.version}</version>
+    </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>

@@ -71,7 +71,7 @@
           <artifactId>maven-javadoc-plugin</artifactId>
           <configuration>
             <!-- Only the root package is API. -->
-            <excludePackageNames>*.example:*.machine:*.wire</excludePackageNames>
+            <excludePackageNames>*.disk:*.example:*.machine:*.transport:*.wire</excludePackageNames>
           </configuration>
         </plugin>
       </plugins>

@@ -83,7 +83,7 @@ class SilentCopyTest {
     assertThat(twins.silent().logTerms()).as("one was cut").containsExactly(1, 2);
     SnapshotMetadata snapshot = new SnapshotMetadata(id(2, 9), TestNode.boundVoters(1, 2, 3));
     twins.both(n -> n.receive(n.peer(2).offers(2, snapshot)));
-    twins.both(n -> n.completeSnapshotFetch(null));
+    twins.both(n -> n.completeSnapshotFetch(null).tick(1));
     twins.both(n -> n.receive(n.peer(2).offers(2, snapshot)));
     twins.both(n -> n.completeSnapshotFetch(new TestNode.SnapshotFile(snapshot, List.of("x"))));
     assertThat(twins.silent().commands()).containsExactly("x");

@@ -531,7 +531,8 @@ public interface Transport extends AutoCloseable {
     /**
      * Whether this peer may read the group's snapshots now. A transport that knows who is fetching
      * asks before {@link #openSnapshot} and again during the transfer, and ends it on false. The
-     * default allows every peer.
+     * default allows every peer that was given to {@link #addPeer} and not removed since. Such a
+     * transport serves no other peer, whatever this returns.
      */
     default boolean mayFetchSnapshot(long group, MemberId peer) {
       return true;

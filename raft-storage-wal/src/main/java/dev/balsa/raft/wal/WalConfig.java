@@ -248,7 +248,8 @@ public final class WalConfig {
 
   /**
    * Whether corruption is repaired or marked instead of stopping the log; false by default. See
-   * {@link dev.balsa.raft.spi.LogDirectory#withRepair()}.
+   * {@link dev.balsa.raft.spi.LogDirectory#withRepair()}. Leave it off for a {@link
+   * dev.balsa.raft.RawNode}, which cannot repair.
    */
   public WalConfig withRepair(boolean enabled) {
     return with(draft -> draft.repair = enabled);
@@ -260,9 +261,10 @@ public final class WalConfig {
   }
 
   /**
-   * Whether a log with repair off discards a last write that is in doubt, instead of refusing to
-   * open; false by default. Such a write has its end on disk, is broken before that, and is not
-   * covered by the {@linkplain Wal#recordDurableEnd recorded end}. Its bytes are kept in a file.
+   * Whether a log with repair off syncs each write once instead of twice; false by default. A power
+   * cut can then leave the last write in doubt: it has its end on disk, is broken before that, and
+   * is not covered by the {@linkplain Wal#recordDurableEnd recorded end}. With this option, the log
+   * discards such a write instead of refusing to open, and keeps its bytes in a file.
    *
    * <p>After a power cut, the write was never acknowledged. But if it was synced and then became
    * corrupt, this member forgets entries or a vote that others rely on, and a committed entry can

@@ -34,6 +34,7 @@ class SubmissionTest {
           .withSegmentBytes(8 << 10)
           .withSectorBytes(512)
           .withBatchBytes(2 << 10)
+          .withDiscardTornWrite(true) // for one sync in each write, as under a host with repair
           .withSpareExecutor(task -> {});
   private Wal wal;
   private long next = 1;

@@ -87,6 +87,11 @@ final class Incoming {
     return connection != null && handshake.yieldsTo(connection.handshake());
   }
 
+  /** The connection on which this peer sends its messages; null if there is none. */
+  synchronized IncomingMessages messagesFrom(long peer) {
+    return byPeer.get(peer);
+  }
+
   synchronized void handshakeDone(Channel channel) {
     halfOpen.remove(channel);
   }

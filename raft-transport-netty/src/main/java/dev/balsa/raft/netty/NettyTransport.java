@@ -107,6 +107,10 @@ public final class NettyTransport implements Transport {
   private final LimitedLog warnings = new LimitedLog();
   private final Map<Long, Address> peersBeforeStart = new HashMap<>();
   private final ConcurrentHashMap<Long, PeerLink> links = new ConcurrentHashMap<>();
+
+  /** The peers that were given to {@link #addPeer}. Any other link only carries replies. */
+  private final Set<Long> added = ConcurrentHashMap.newKeySet();
+
   private final ConcurrentHashMap<Long, SnapshotFetch> fetches = new ConcurrentHashMap<>();
   private final AtomicInteger fetchAttempts = new AtomicInteger();
   private final Set<OutgoingCall> calls = ConcurrentHashMap.newKeySet();
@@ -321,7 +325,17 @@ public final class NettyTransport implements Transport {
     names.allowCoreThreadTimeOut(true);
     channels = new DefaultChannelGroup(loops.group().next(), true);
     return new Wiring(
-        options, self, listener, loops.group(), files, names, tls, channels, counters, warnings);
+        options,
+        self,
+        listener,
+        added::contains,
+        loops.group(),
+        files,
+        names,
+        tls,
+        channels,
+        counters,
+        warnings);
   }
 
   /** A peer that reaches us is up: our own connection need not wait for its turn. */
@@ -397,6 +411,7 @@ public final class NettyTransport implements Transport {
     if (closed) {
       return;
     }
+    added.add(id);
     if (wiring == null) {
       peersBeforeStart.put(id, parsed);
     } else {
@@ -478,9 +493,17 @@ public final class NettyTransport implements Transport {
 
   @Override
   public synchronized void removePeer(long id) {
+    added.remove(id);
     peersBeforeStart.remove(id);
     if (incoming != null) {
       incoming.closeAll(id);
+    }
+    closeUnlessAdded(id);
+  }
+
+  private synchronized void closeUnlessAdded(long id) {
+    if (added.contains(id)) {
+      return;
     }
     PeerLink link = links.remove(id);
     if (link != null) {
@@ -490,12 +513,33 @@ public final class NettyTransport implements Transport {
     }
   }
 
+  /**
+   * {@inheritDoc}
+   *
+   * <p>A peer that was not {@linkplain #addPeer added} is dialed at the address in its handshake,
+   * for as long as it stays connected. A joining or lagging member thus replies to a leader that is
+   * in none of its configurations. Such a peer gets no snapshot.
+   */
   @Override
   public void send(long group, Message message) {
     PeerLink link = links.get(message.to());
+    if (link == null) {
+      link = maybeAddReplyLink(message.to());
+    }
     if (link != null) {
       link.offer(group, message);
     }
+  }
+
+  private synchronized PeerLink maybeAddReplyLink(long id) {
+    IncomingMessages connection = incoming == null || closed ? null : incoming.messagesFrom(id);
+    if (connection != null
+        && !links.containsKey(id)
+        && problemOf(connection.handshake().address()) == null) {
+      addLink(id, Address.parse(connection.handshake().address()));
+      connection.channel().closeFuture().addListener(ended -> closeUnlessAdded(id));
+    }
+    return links.get(id);
   }
 
   @Override

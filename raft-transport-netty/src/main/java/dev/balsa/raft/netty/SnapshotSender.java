@@ -179,16 +179,21 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
     files.execute(() -> open(request, id));
   }
 
+  /** A snapshot is the whole state, which a removed member or an unknown peer must not read. */
+  private boolean mayFetch() {
+    return wiring.isAdded().test(peer.id()) && wiring.listener().mayFetchSnapshot(group, peer);
+  }
+
   /** The certificate is checked again, since the id may have been unused at the handshake. */
   private boolean isMember() {
-    return wiring.listener().mayFetchSnapshot(group, peer)
+    return mayFetch()
         && Acceptor.mistakenIdentity(wiring, channel, wiring.listener().addressOf(peer.id()))
             == null;
   }
 
   /** A peer that leaves one group keeps its connections if it is still in another. */
   private boolean closeIfRemoved() {
-    if (wiring.listener().mayFetchSnapshot(group, peer)) {
+    if (mayFetch()) {
       return false;
     }
     logRefusal("stopped sending a snapshot to member ");

@@ -7,6 +7,7 @@ import dev.balsa.raft.spi.Transport.Listener;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.group.ChannelGroup;
 import java.util.concurrent.Executor;
+import java.util.function.LongPredicate;
 
 /**
  * What the parts of one started transport share.
@@ -14,6 +15,7 @@ import java.util.concurrent.Executor;
  * @param options the settings; no longer changed
  * @param self who this member is
  * @param listener whom to tell
+ * @param isAdded whether a peer was given to {@code addPeer}, and not removed since
  * @param loops the event loops
  * @param files runs what may block on a disk: reading and writing of snapshots
  * @param names runs what may block on a name server
@@ -26,6 +28,7 @@ record Wiring(
     TransportOptions options,
     LogIdentity self,
     Listener listener,
+    LongPredicate isAdded,
     EventLoopGroup loops,
     Executor files,
     Executor names,

@@ -105,6 +105,9 @@ class PeerAccessTest {
     atOne.addresses = Map.of(address.isEmpty() ? 7L : 2L, address);
     two.addPeer(1, "127.0.0.1:" + one.boundAddress().getPort());
     await(atOne.handshakes);
+    if (!address.isEmpty()) {
+      one.addPeer(2, "127.0.0.1:" + two.boundAddress().getPort());
+    }
   }
 
   private MemorySnapshot.Receiver fetch(MemorySnapshot snapshot) {

@@ -130,6 +130,7 @@ class ShortageTest {
             new TransportOptions(),
             new LogIdentity(CLUSTER, ONE, 1),
             listener,
+            peer -> true,
             channel.eventLoop(),
             exhausted,
             exhausted,

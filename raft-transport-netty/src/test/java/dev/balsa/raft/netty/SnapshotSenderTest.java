@@ -75,6 +75,7 @@ class SnapshotSenderTest {
             options,
             new LogIdentity(77, new MemberId(1, 10), 1),
             listener,
+            peer -> true,
             channel.eventLoop(),
             disk::add,
             disk::add,

@@ -140,7 +140,18 @@ class TransportRaceTest {
                   return null;
                 });
     Wiring wiring =
-        new Wiring(null, null, listener, channel.eventLoop(), null, null, null, null, null, null);
+        new Wiring(
+            null,
+            null,
+            listener,
+            peer -> true,
+            channel.eventLoop(),
+            null,
+            null,
+            null,
+            null,
+            null,
+            null);
     OutgoingCall call = new OutgoingCall(wiring, TWO.id(), new byte[1], outcome);
     preemption.runToPoint(() -> call.onFailed(new IOException("closed")));
 

@@ -33,7 +33,8 @@ import picocli.CommandLine.Spec;
       LinksCommand.class,
       MemoryCommand.class,
       OverloadCommand.class,
-      StartCommand.class
+      StartCommand.class,
+      WalCommand.class
     })
 public final class Bench implements Runnable {
   @Spec private CommandSpec spec;

@@ -56,7 +56,26 @@ class SizeCommandsTest {
   }
 
   @Test
+  @Tag("slow")
+  @Tag("extended")
+  void walMeasuresOneSyncAndTwo() {
+    int status =
+        run(
+            "wal",
+            "--dir=" + directory,
+            "--entries=2",
+            "--seconds=0.1",
+            "--warm-up=0",
+            "--rounds=1");
+
+    assertThat(status).as(err.toString()).isZero();
+    assertThat(after("two syncs / one")).isPositive();
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
   void refusesWhatItCannotMeasure() {
+    assertThat(run("wal", "--entries=0")).isEqualTo(2);
     assertThat(run("grown", "--steps=merge")).isEqualTo(2);
     assertThat(run("grown", "--orders=0")).isEqualTo(2);
     assertThat(run("expiry", "--keys=0")).isEqualTo(2);

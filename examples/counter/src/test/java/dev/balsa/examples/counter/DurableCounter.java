@@ -7,11 +7,12 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineContext;
-import dev.balsa.raft.util.DataFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -79,7 +80,12 @@ class DurableCounter implements DurableStateMachine<Long> {
     Path next = to.resolveSibling("next");
     byte[] bytes = ByteBuffer.allocate(16).putLong(index).putLong(sum).array();
     Files.write(next, bytes, CREATE, WRITE, SYNC);
-    DataFiles.rename(next, to);
-    DataFiles.syncDirectory(to.getParent());
+    Files.move(next, to, StandardCopyOption.ATOMIC_MOVE);
+    // The new name is durable only with its directory. Windows cannot sync one.
+    if (to.getFileSystem().supportedFileAttributeViews().contains("unix")) {
+      try (FileChannel directory = FileChannel.open(to.getParent())) {
+        directory.force(true);
+      }
+    }
   }
 }

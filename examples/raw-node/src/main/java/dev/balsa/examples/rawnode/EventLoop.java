@@ -10,6 +10,7 @@ import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Propose;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.Transport;
 import java.io.IOException;
@@ -111,16 +112,21 @@ final class EventLoop implements Transport.Listener {
     offer(0, () -> replica.raft.unreachable(peer));
   }
 
-  /** A joining or lagging member must reply to a leader that is in none of its configurations. */
+  @Override
+  public void onGone(long peer) {
+    offer(0, () -> replica.onGone(peer));
+  }
+
+  /** A joining or lagging member must accept a leader that is in none of its configurations. */
   @Override
   public Transport.@Nullable RefusedHandshake onHandshake(Transport.Handshake peer) {
-    long id = peer.from().id();
-    if (peer.address().isEmpty()
-        || offer(0, () -> replica.connectIfUnknown(id, peer.address()))
-        || replica.addresses.containsKey(id)) {
-      return null;
-    }
-    return Transport.RefusedHandshake.of(Transport.HandshakeRefusal.NOT_ALLOWED); // it will retry
+    return null;
+  }
+
+  /** A removed member stays a peer of the transport while it runs, but must not read the state. */
+  @Override
+  public boolean mayFetchSnapshot(long group, MemberId peer) {
+    return replica.isMember(peer);
   }
 
   @Override

@@ -67,8 +67,8 @@ public final class Main {
           directory + " belongs to member " + owner + "; use another");
     }
 
-    int snapshotEvery = Math.max(1, Integer.getInteger("snapshotEvery", 1000));
-    Replica replica = new Replica(wal, transport, founders, snapshotEvery);
+    Replica replica =
+        new Replica(wal, transport, founders, Options.fromProperties(1000), System::nanoTime);
     EventLoop loop = new EventLoop(replica, wal.snapshots());
     transport.start(wal.identity(), loop);
     serveHttp(Integer.parseInt(args[1]), new HttpApi(loop, transport));

@@ -7,8 +7,8 @@ import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.model.FetchRequest;
-import dev.balsa.raft.model.FirstElection;
 import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Persist;
 import dev.balsa.raft.model.RaftConfig;
@@ -23,6 +23,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,15 +32,19 @@ import org.slf4j.LoggerFactory;
  * One member: does what its {@link RawNode} asks of the log, the transport and the state machine.
  * After an {@link IOException} the disk's contents are unknown, and the process must restart.
  *
- * <p><b>Threads.</b> Only the event loop calls it. Any thread may read {@link #addresses}.
+ * <p><b>Threads.</b> Only the event loop calls it. Any thread may read {@link #addresses} and call
+ * {@link #isMember}.
  */
 @NullMarked
 final class Replica {
   /** The log and the transport can serve many Raft groups. This program has one. */
   static final long GROUP = 1;
 
-  /** Long enough to dial a leader that is in none of this member's configurations yet. */
+  /** Long enough for a removed member to learn that its removal has committed. */
   static final int FORGET_PEER_TICKS = 50;
+
+  /** About once a second, because it costs a sync in the background. */
+  private static final int DURABLE_END_TICKS = 10;
 
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
 
@@ -51,16 +56,25 @@ final class Replica {
   private final LogEngine log;
   private final Transport transport;
   private final Snapshots snapshots;
+  private final Leases leases;
   private final int snapshotEvery;
+  private volatile Membership membership = Membership.NONE;
   private long applied;
+  private long ticks;
+  private boolean hasWritten;
 
   /** Resumes from the log. A new log starts with these founders, or with none to join. */
-  Replica(LogEngine log, Transport transport, Membership founders, int snapshotEvery)
+  Replica(
+      LogEngine log,
+      Transport transport,
+      Membership founders,
+      Options options,
+      LongSupplier nanoClock)
       throws IOException {
     this.log = log;
     this.transport = transport;
     this.snapshots = new Snapshots(log.snapshots(), transport);
-    this.snapshotEvery = snapshotEvery;
+    this.snapshotEvery = options.snapshotEvery();
     if (log.recover(GROUP) == null) {
       log.bootstrap(GROUP, SnapshotMetadata.bootstrap(founders));
     }
@@ -76,21 +90,38 @@ final class Replica {
             .build()
             .withMessageLimit(transport.maxEntryBytesPerMessage());
     raft = new RawNode(config, recovered, applied);
-    // Otherwise two founders that have lost their disks would start an empty cluster.
-    raft.setFirstElection(FirstElection.ALL_FOUNDERS);
-    requests = new Requests(raft, config);
+    leases = new Leases(raft, options.leases(), nanoClock);
+    requests = new Requests(raft, config, leases);
     connect(raft.status().membership());
   }
 
   void tick() {
+    leases.observeClock();
     raft.tick();
+    leases.configure();
     requests.forgetTimedOutWrites();
     forgetRemovedPeers();
+    if (++ticks % DURABLE_END_TICKS == 0 && hasWritten) {
+      // Otherwise the next start could take a corrupt last write for one that was never synced.
+      log.recordDurableEnd();
+      hasWritten = false;
+    }
+  }
+
+  /** This peer's process has ended, so there is no need to wait for an election timeout. */
+  void onGone(long peer) {
+    if (peer == raft.status().leader()) {
+      raft.hastenElection();
+    }
+  }
+
+  boolean isMember(MemberId peer) {
+    Member member = membership.member(peer.id());
+    return member != null && member.memberId().matches(peer);
   }
 
   /** Stops dialing a peer that is removed and down. One that still runs may need replies. */
   private void forgetRemovedPeers() {
-    Membership membership = raft.status().membership();
     for (long id : List.copyOf(addresses.keySet())) {
       if (membership.contains(id) || transport.isReachable(id)) {
         absentTicks.remove(id);
@@ -105,10 +136,10 @@ final class Replica {
   /** Call it after each batch of inputs. The whole batch then shares one sync. */
   void handleReadies() throws IOException {
     snapshots.finishFetch(raft);
-    while (raft.hasReady()) {
+    for (leases.observeClock(); raft.hasReady(); leases.observeClock()) {
       handle(raft.ready());
       boolean isDue = applied - raft.status().snapshotIndex() >= snapshotEvery;
-      if (isDue && raft.canSnapshotAt(applied) && !snapshots.isFetching()) {
+      if (isDue && raft.canSnapshotAt(applied)) {
         takeSnapshot();
       }
     }
@@ -137,7 +168,10 @@ final class Replica {
       raft.onFetched(fetch, log.read(GROUP, fetch.range(), fetch.maxBytes()));
     }
     if (ready.snapshotFetch() != null) {
-      snapshots.startFetch(ready.snapshotFetch(), raft);
+      snapshots.startFetch(ready.snapshotFetch());
+    }
+    if (ready.softState() != null) {
+      snapshots.onLeader(ready.softState().leader());
     }
     ready.violations().forEach(violation -> LOG.warn("dropped a message: {}", violation));
   }
@@ -151,6 +185,7 @@ final class Replica {
     if (!persist.isEmpty()) {
       log.write(List.of(new GroupWrite(GROUP, persist)));
       snapshots.onWritten(persist);
+      hasWritten = true;
     }
   }
 
@@ -173,22 +208,13 @@ final class Replica {
     raft.compact(snapshot, applied + 1 - snapshotEvery / 2);
   }
 
-  private void connect(Membership membership) {
-    for (Member member : membership.members()) {
-      connect(member.id(), member.context());
-    }
-  }
-
-  void connectIfUnknown(long id, String address) {
-    if (!addresses.containsKey(id)) {
-      connect(id, address);
-    }
-  }
-
-  private void connect(long id, String address) {
-    addresses.put(id, address);
-    if (id != log.identity().member().id()) {
-      transport.addPeer(id, address);
+  private void connect(Membership next) {
+    membership = next;
+    for (Member member : next.members()) {
+      addresses.put(member.id(), member.context());
+      if (member.id() != log.identity().member().id()) {
+        transport.addPeer(member.id(), member.context());
+      }
     }
   }
 }

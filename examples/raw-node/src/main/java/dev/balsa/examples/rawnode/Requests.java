@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.rawnode;
 
-import dev.balsa.examples.rawnode.Reply.Outcome;
 import dev.balsa.raft.RawNode;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.ForwardState;
@@ -15,6 +14,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 
@@ -33,28 +33,20 @@ final class Requests {
 
   private final RawNode raft;
   private final RaftConfig config;
+  private final Leases leases;
   private final Map<RequestId, CompletableFuture<Reply>> forwarded = new HashMap<>();
   // The term is part of the key: another leader's entry may commit at the same index.
   private final Map<EntryId, CompletableFuture<Reply>> appended = new HashMap<>();
   private final Map<RequestId, Read> reads = new LinkedHashMap<>();
   private long sequence;
 
-  Requests(RawNode raft, RaftConfig config) {
+  Requests(RawNode raft, RaftConfig config, Leases leases) {
+    this.leases = leases;
     this.raft = raft;
     this.config = config;
   }
 
   void write(byte[] command, CompletableFuture<Reply> reply) {
-    // The leader checks this too, but the transport would drop a forwarded command on the way.
-    if (command.length > config.maxCommandBytes()) {
-
-      reply.complete(
-          new Reply(
-              Outcome.INVALID,
-              "the command has %s bytes, and the limit is %s; split the value"
-                  .formatted(command.length, config.maxCommandBytes())));
-      return;
-    }
     ProposeResult result = raft.propose(List.of(command));
     if (result.isAccepted() || result.refusal().reason() != Refusal.Reason.NOT_LEADER) {
       await(result, reply);
@@ -71,9 +63,10 @@ final class Requests {
 
   void read(String key, CompletableFuture<Reply> reply) {
     RequestId id = nextId();
-    Refusal refusal = raft.readIndex(id);
+    OptionalLong leased = leases.readIndex();
+    Refusal refusal = leased.isPresent() ? null : raft.readIndex(id);
     if (refusal == null) {
-      reads.put(id, new Read(key, UNCONFIRMED, reply));
+      reads.put(id, new Read(key, leased.orElse(UNCONFIRMED), reply));
     } else {
       reply.complete(Reply.refused(refusal));
     }

@@ -27,7 +27,6 @@ final class Snapshots {
   private final SnapshotStore files;
   private final Transport transport;
   private @Nullable Fetch fetch;
-  private @Nullable EntryId unsynced;
 
   Snapshots(SnapshotStore files, Transport transport) {
     this.files = files;
@@ -55,34 +54,26 @@ final class Snapshots {
     }
   }
 
-  /** Deletes old snapshots, but only after a sync: until then a restart may need one. */
+  /** Deletes the snapshots that this durable write has made obsolete. */
   void onWritten(Persist persist) throws IOException {
     if (persist.compaction() != null) {
-      unsynced = persist.compaction().snapshot().id();
+      files.retainFrom(GROUP, persist.compaction().snapshot().id());
     } else if (persist.reset() != null) {
-      unsynced = persist.reset().id();
-    }
-    if (unsynced != null && persist.mustSync()) {
-      files.retainFrom(GROUP, unsynced);
-      unsynced = null;
+      files.retainFrom(GROUP, persist.reset().id());
     }
   }
 
-  /** The store writes one file at a time, so {@link #save} must wait while this is true. */
-  boolean isFetching() {
-    return fetch != null;
+  void startFetch(SnapshotFetch offer) {
+    fetch = new Fetch(files, offer, new CompletableFuture<>());
+    transport.fetchSnapshot(
+        new Transport.SnapshotRequest(GROUP, offer.from(), offer.snapshot().id()), fetch);
   }
 
-  void startFetch(SnapshotFetch offer, RawNode raft) {
-    EntryId id = offer.snapshot().id();
-    if (isFetching()) {
-      // The earlier fetch is outdated. The leader repeats its offer.
+  /** A former leader's snapshot would be discarded, and the next fetch waits for this one. */
+  void onLeader(long leader) {
+    if (fetch != null && leader != 0 && leader != fetch.offer().from().id()) {
       transport.abortFetch(GROUP);
-      raft.onSnapshotFailed(id);
-      return;
     }
-    fetch = new Fetch(files, offer.snapshot(), new CompletableFuture<>());
-    transport.fetchSnapshot(new Transport.SnapshotRequest(GROUP, offer.from(), id), fetch);
   }
 
   /** Reports the fetch to the core if it has ended. */
@@ -91,19 +82,19 @@ final class Snapshots {
       return;
     }
     if (fetch.succeeded().join()) {
-      raft.onSnapshotReceived(fetch.snapshot());
+      raft.onSnapshotReceived(fetch.offer().snapshot());
     } else {
-      raft.onSnapshotFailed(fetch.snapshot().id());
+      raft.onSnapshotFailed(fetch.offer().snapshot().id());
     }
     fetch = null;
   }
 
   private record Fetch(
-      SnapshotStore files, SnapshotMetadata snapshot, CompletableFuture<Boolean> succeeded)
+      SnapshotStore files, SnapshotFetch offer, CompletableFuture<Boolean> succeeded)
       implements Transport.SnapshotReceiver {
     @Override
     public SnapshotStore.Sink begin(long size, long digest) throws IOException {
-      return files.receive(GROUP, snapshot, size, digest);
+      return files.receive(GROUP, offer.snapshot(), size, digest);
     }
 
     @Override
@@ -114,7 +105,7 @@ final class Snapshots {
     @Override
     public void onFailure(Throwable cause) {
       LoggerFactory.getLogger(Snapshots.class)
-          .warn("cannot fetch snapshot {}: {}", snapshot.id(), cause.toString());
+          .warn("cannot fetch snapshot {}: {}", offer.snapshot().id(), cause.toString());
       succeeded.complete(false);
     }
   }

@@ -16,16 +16,16 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs three processes of {@link MaelstromAdapter} under the Maelstrom harness. */
+/** Runs three processes of {@link MaelstromHost} under the Maelstrom harness. */
 @Tag("e2e")
 @EnabledOnOs({OS.LINUX, OS.MAC})
 class LinKvTest {
   private static final String OPTIONS =
       "test -w lin-kv --node-count 3 --concurrency 4n --rate 100 --time-limit 25 --seed 1"
-          + " --nemesis partition,kill --nemesis-interval 3 --init-timeout 60";
+          + " --nemesis partition,kill,power-cut --nemesis-interval 2 --init-timeout 60";
 
   @Test
-  void isLinearizableUnderPartitionsAndKills(@TempDir Path store) throws Exception {
+  void isLinearizableUnderPartitionsKillsAndPowerCuts(@TempDir Path store) throws Exception {
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
     List<String> jvmOptions =
         List.of(
@@ -40,7 +40,7 @@ class LinKvTest {
     command.addAll(List.of(OPTIONS.split(" ", -1)));
     command.addAll(List.of("--store", store.toString(), "--bin", java, "--"));
     command.addAll(jvmOptions);
-    command.add(MaelstromAdapter.class.getName());
+    command.add(MaelstromHost.class.getName());
 
     Path output = store.resolve("output");
     Process harness =
@@ -61,6 +61,7 @@ class LinKvTest {
     assertThat(results.at("/valid?").asText()).isEqualTo("true");
     assertThat(results.at("/nemesis/partition").asInt()).isPositive();
     assertThat(results.at("/nemesis/kill").asInt()).isPositive();
+    assertThat(results.at("/nemesis/power-cut").asInt()).isPositive();
     assertThat(results.at("/stats/ok-count").asInt()).isGreaterThan(50);
   }
 }

@@ -3,209 +3,44 @@ package dev.balsa.examples.rawnode;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.examples.rawnode.Reply.Outcome;
-import dev.balsa.examples.rawnode.SimulatedCluster.Host;
-import dev.balsa.raft.checker.Linearizability;
-import dev.balsa.raft.checker.Verdict;
-import dev.balsa.raft.checker.model.Register;
-import dev.balsa.raft.checker.model.Register.Input;
-import dev.balsa.raft.checker.model.Register.Output;
-import dev.balsa.raft.checker.support.Recorder;
-import dev.balsa.raft.model.IdSet;
-import dev.balsa.raft.model.Member;
-import dev.balsa.raft.model.Membership;
-import dev.balsa.raft.model.MembershipChange;
-import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.api.Test;
 
-/** Runs clients, power cuts, partitions, a join and a joint change on a simulated cluster. */
+/** Runs seeds of {@link SimulatedRun}. */
 class PowerCutTest {
-  private static final int STEPS = 4000;
-  private static final int TIMEOUT_STEPS = 100;
-  private static final int STEPS_PER_REGISTER = 100;
-  private static final IdSet FINAL_VOTERS = IdSet.of(2, 3, 4);
-
-  private final Map<String, Recorder<Input<String>, Output<String>>> registers = new TreeMap<>();
-
-  /** Keys that are written once, with themselves as the value. */
-  private final Map<String, CompletableFuture<Reply>> uniqueWrites = new TreeMap<>();
-
-  private Random random;
-  private SimulatedCluster cluster;
-  private String lastValue = "";
-  private boolean wasJoint;
-
-  @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3})
-  void keepsAcknowledgedWritesAndStaysLinearizable(long seed) {
-    random = new Random(seed);
-    cluster = new SimulatedCluster(random);
-    for (int step = 0; step < STEPS; step++) {
-      injectFaults();
-      Host host = cluster.hosts.get(random.nextInt(cluster.hosts.size()));
-      if (host.replica != null) {
-        request(host);
-      }
-      if (step > STEPS / 4) {
-        replaceFirstMember();
-      }
-      cluster.step();
-    }
-    heal();
-
-    assertThat(cluster.cutsDuringIo).as("power cuts during I/O").isGreaterThan(5);
-    assertThat(cluster.installs).as("snapshots installed").isPositive();
-    assertThat(cluster.compactions).as("compactions").isGreaterThan(10);
-    assertThat(wasJoint).as("a joint configuration was seen").isTrue();
-    assertThat(uniqueWrites.values())
-        .filteredOn(reply -> reply.join().equals(Reply.OK))
-        .hasSizeGreaterThan(30);
-    cluster.hosts.subList(1, 4).forEach(this::checkUniqueWrites);
-    registers.forEach(
-        (key, recorder) -> {
-          var report = Linearizability.check(new Register<String>(), recorder.history());
-          assertThat(report.verdict()).as("%s: %s", key, report).isEqualTo(Verdict.LINEARIZABLE);
-        });
+  @Test
+  void keepsAcknowledgedWritesAndStaysLinearizable() {
+    search(1, 4);
   }
 
+  @Test
   @Tag("slow")
-  @ParameterizedTest
-  @MethodSource
-  void moreSeeds(long seed) {
-    keepsAcknowledgedWritesAndStaysLinearizable(seed);
+  void moreSeeds() {
+    search(5, Long.getLong("seeds", 40));
   }
 
-  static LongStream moreSeeds() {
-    return LongStream.rangeClosed(4, Long.getLong("seeds", 40));
+  @Test
+  @Tag("extended")
+  void twoThousandSeeds() {
+    search(1, 2000);
   }
 
-  private void injectFaults() {
-    Host host = cluster.hosts.get(random.nextInt(cluster.hosts.size()));
-    if (random.nextInt(120) == 0) {
-      host.changesUntilCut = 1 + random.nextInt(30);
-    }
-    if (random.nextInt(1500) == 0) {
-      cluster.hosts.forEach(Host::cutPower);
-    }
-    if (random.nextInt(150) == 0) {
-      cluster.isolated = cluster.isolated == 0 ? host.id : 0;
-    }
-  }
-
-  private void request(Host host) {
-    Requests requests = host.replica.requests;
-    CompletableFuture<Reply> reply = new CompletableFuture<>();
-    cluster.after(TIMEOUT_STEPS, () -> reply.complete(Reply.unknown("timed out")));
-    String key = "register " + cluster.now / STEPS_PER_REGISTER;
-    String value = "value " + cluster.now;
-    switch (random.nextInt(8)) {
-      case 0, 1 -> {
-        uniqueWrites.put(value, reply);
-        requests.write(Store.put(value, value, null), reply);
-      }
-      case 2 -> {
-        track(key, new Register.Write<>(value), reply, done -> new Register.Written<>());
-        requests.write(Store.put(key, value, null), reply);
-        lastValue = value;
-      }
-      case 3 -> {
-        Input<String> swap = new Register.Swap<>(lastValue, value);
-        track(key, swap, reply, done -> new Register.Swapped<>(done.equals(Reply.OK)));
-        requests.write(Store.put(key, value, lastValue), reply);
-      }
-      default -> {
-        track(key, new Register.Read<>(), reply, done -> new Register.Value<>(valueOf(done)));
-        requests.read(key, reply);
+  private static void search(long firstSeed, long lastSeed) {
+    Map<String, Integer> totals = new TreeMap<>();
+    for (long seed = firstSeed; seed <= lastSeed; seed++) {
+      try {
+        Map<String, Integer> events = new SimulatedRun(seed).run();
+        assertThat(events.get("acknowledged unique writes"))
+            .as("acknowledged writes")
+            .isGreaterThan(30);
+        events.forEach((event, count) -> totals.merge(event, count, Integer::sum));
+      } catch (AssertionError | RuntimeException e) {
+        throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
       }
     }
-  }
-
-  @SuppressWarnings("FutureReturnValueIgnored") // the callback only records
-  private void track(
-      String key,
-      Input<String> input,
-      CompletableFuture<Reply> reply,
-      Function<Reply, Output<String>> output) {
-    var recorder = registers.computeIfAbsent(key, _ -> new Recorder<>());
-    var call = recorder.call(cluster.now, cluster.now, input);
-    reply.thenAccept(
-        done -> {
-          switch (done.outcome()) {
-            case UNKNOWN -> call.unknown(cluster.now);
-            case REFUSED, INVALID -> call.failed(cluster.now);
-            default -> call.ok(cluster.now, output.apply(done));
-          }
-        });
-  }
-
-  /** Adds member 4 as a learner, and then swaps it for member 1. Only a leader accepts. */
-  private void replaceFirstMember() {
-    for (Host host : cluster.hosts) {
-      if (host.replica == null) {
-        continue;
-      }
-      Membership current = host.replica.raft.status().membership();
-      wasJoint |= current.isJoint();
-      MembershipChange change =
-          current.contains(4)
-              ? MembershipChange.none().promote(4).remove(1)
-              : MembershipChange.none().addLearner(Member.of(4, "d"));
-      if (!current.isVoter(4)) {
-        host.replica.requests.changeMembers(change, new CompletableFuture<>());
-      }
-    }
-  }
-
-  /** Ends the faults with one more cut of all members, so that the checks see only the disks. */
-  private void heal() {
-    cluster.isolated = 0;
-    cluster.isLossy = false;
-    cluster.hosts.forEach(host -> host.changesUntilCut = 0);
-    cluster.hosts.forEach(Host::cutPower);
-    for (int step = 0; step < 1000; step++) {
-      replaceFirstMember();
-      cluster.step();
-    }
-  }
-
-  private void checkUniqueWrites(Host host) {
-    Membership membership = host.replica.raft.status().membership();
-    assertThat(membership.voters()).isEqualTo(FINAL_VOTERS);
-    assertThat(membership.isJoint()).isFalse();
-    assertThat(host.wal.segmentCount()).as("segments left by compaction").isLessThan(5);
-
-    Map<String, CompletableFuture<Reply>> reads = new TreeMap<>();
-    for (String key : uniqueWrites.keySet()) {
-      reads.put(key, new CompletableFuture<>());
-      host.replica.requests.read(key, reads.get(key));
-    }
-    for (int step = 0; step < TIMEOUT_STEPS; step++) {
-      cluster.step();
-    }
-    uniqueWrites.forEach(
-        (key, write) -> {
-          Reply present = new Reply(Outcome.OK, key);
-          Reply absent = new Store().get(key);
-          List<Reply> allowed =
-              switch (write.join().outcome()) {
-                case OK -> List.of(present);
-                case UNKNOWN -> List.of(present, absent);
-                default -> List.of(absent);
-              };
-          assertThat(reads.get(key).getNow(null)).as("after %s", write.join()).isIn(allowed);
-        });
-  }
-
-  private static String valueOf(Reply reply) {
-    return reply.outcome() == Outcome.OK ? reply.text() : null;
+    System.out.println("seeds " + firstSeed + " to " + lastSeed + ": " + totals);
+    assertThat(totals).allSatisfy((event, count) -> assertThat(count).as(event).isPositive());
   }
 }

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.balsa.raft.MemoryLog;
 import dev.balsa.raft.RawNode;
 import dev.balsa.raft.lease.LeaseReads;
-import dev.balsa.raft.lease.ReadLease;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
@@ -62,18 +61,8 @@ class RecipesTest {
     }
   }
 
-  static void enableLeases(RawNode raft, LeaseReads settings) {
-    Membership membership = raft.status().membership();
-    if (membership.featureLevel() < LeaseReads.FEATURE_LEVEL) {
-      raft.raiseFeatureLevel(LeaseReads.FEATURE_LEVEL);
-    } else if (!membership.leaseReads().equals(settings)) {
-      raft.proposeLeaseReads(settings);
-    }
-  }
-
-  static boolean mayReadLocally(RawNode raft, long applied, long nowNanos) {
-    ReadLease lease = raft.readLease();
-    return lease != null && lease.isValidAt(nowNanos) && applied >= lease.index();
+  private void enableLeases(RawNode raft) {
+    new Leases(raft, LEASES, () -> nowNanos).configure();
   }
 
   @BeforeEach
@@ -122,22 +111,23 @@ class RecipesTest {
   void newClusterGetsALeaseThatEndsWithoutAQuorum() {
     assertThat(first.proposeLeaseReads(LEASES).isAccepted()).as("at feature level 0").isFalse();
 
-    run(20, raft -> enableLeases(raft, LEASES));
+    run(20, this::enableLeases);
     assertThat(leaseHolders()).containsExactly(1L);
-    assertThat(mayReadLocally(first, first.readLease().index() - 1, nowNanos)).isFalse();
+    assertThat(new Leases(first, LEASES, () -> nowNanos).readIndex())
+        .hasValue(first.status().hardState().commit());
 
     isolated = 1;
-    run(6, raft -> enableLeases(raft, LEASES));
+    run(6, this::enableLeases);
     assertThat(leaseHolders()).isEmpty();
 
-    run(50, raft -> enableLeases(raft, LEASES));
+    run(50, this::enableLeases);
     assertThat(leaseHolders()).hasSize(1).doesNotContain(1L);
   }
 
   private List<Long> leaseHolders() {
     return nodes.stream()
         .map(Node::raft)
-        .filter(raft -> mayReadLocally(raft, raft.status().appliedIndex(), nowNanos))
+        .filter(raft -> new Leases(raft, LEASES, () -> nowNanos).readIndex().isPresent())
         .map(raft -> raft.status().self().id())
         .toList();
   }

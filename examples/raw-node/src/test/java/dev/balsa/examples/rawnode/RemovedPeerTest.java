@@ -3,6 +3,7 @@ package dev.balsa.examples.rawnode;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.MembershipChange;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -25,6 +26,14 @@ class RemovedPeerTest {
     var _ = leader.replica.raft.proposeMembership(MembershipChange.none().remove(removed));
     settle();
     assertThat(leader.dialed).as("removed, but running").contains(removed);
+    EventLoop listener = new EventLoop(leader.replica, leader.wal.snapshots());
+    assertThat(cluster.hosts)
+        .filteredOn(host -> listener.mayFetchSnapshot(Replica.GROUP, host.wal.identity().member()))
+        .extracting(host -> host.id)
+        .containsExactlyInAnyOrder(leader.id, kept);
+    assertThat(listener.mayFetchSnapshot(Replica.GROUP, new MemberId(kept, 1)))
+        .as("another directory")
+        .isFalse();
 
     cluster.isolated = removed;
     settle();

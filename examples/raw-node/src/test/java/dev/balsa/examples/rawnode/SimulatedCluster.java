@@ -3,6 +3,7 @@ package dev.balsa.examples.rawnode;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.message.AppendEntriesResponse;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Member;
@@ -39,9 +40,7 @@ final class SimulatedCluster {
   private static final Membership FOUNDERS =
       Membership.bootstrap(List.of(Member.of(1, "a"), Member.of(2, "b"), Member.of(3, "c")));
 
-  /** After the other modes, which reorder sectors, the log may by design refuse to open. */
-  private static final List<CrashMode> MODES =
-      List.of(CrashMode.LOSE_ALL, CrashMode.KEEP_PREFIX, CrashMode.KEEP_ALL);
+  private static final long NANOS_PER_STEP = 100_000_000 / STEPS_PER_TICK;
 
   interface Action {
     void run() throws IOException;
@@ -56,6 +55,8 @@ final class SimulatedCluster {
   int cutsDuringIo;
   int installs;
   int compactions;
+  int leaderChangesDuringFetch;
+  LeaseReads leases = LeaseReads.OFF;
 
   SimulatedCluster(Random random) {
     this.random = random;
@@ -74,12 +75,16 @@ final class SimulatedCluster {
         host.guard(host::start);
       }
       if (host.replica != null && now % STEPS_PER_TICK == 0) {
-        host.replica.tick();
+        host.guard(host.replica::tick);
       }
       if (host.replica != null) {
         host.guard(host.replica::handleReadies);
       }
     }
+  }
+
+  long nanos() {
+    return now * NANOS_PER_STEP;
   }
 
   void after(int steps, Runnable event) {
@@ -103,6 +108,9 @@ final class SimulatedCluster {
     /** The power fails before this many further changes to the disk are done; 0 for never. */
     int changesUntilCut;
 
+    /** The member that it is fetching a snapshot from; 0 for none. */
+    long fetchingFrom;
+
     private boolean isCut;
     private long restartAt;
 
@@ -120,9 +128,10 @@ final class SimulatedCluster {
     }
 
     void cutPower() {
-      disk.crash(MODES.get(random.nextInt(MODES.size())), random);
+      disk.crash(CrashMode.values()[random.nextInt(CrashMode.values().length)], random);
       isCut = false;
       replica = null;
+      fetchingFrom = 0;
       restartAt = now + 1 + random.nextInt(random.nextBoolean() ? 5 : 150);
     }
 
@@ -142,7 +151,13 @@ final class SimulatedCluster {
           WalConfig.of(Path.of("/data"), disk).withSectorBytes(512).withSegmentBytes(32 << 10);
       wal = Wal.openOrFormat(config, 1, id, random);
       Membership founders = FOUNDERS.contains(id) ? FOUNDERS : Membership.NONE;
-      replica = new Replica(counting(wal), this, founders, SNAPSHOT_EVERY);
+      replica =
+          new Replica(
+              counting(wal),
+              this,
+              founders,
+              new Options(SNAPSHOT_EVERY, leases),
+              SimulatedCluster.this::nanos);
     }
 
     @Override
@@ -176,11 +191,17 @@ final class SimulatedCluster {
 
     @Override
     public void fetchSnapshot(SnapshotRequest request, SnapshotReceiver receiver) {
+      assertThat(fetchingFrom).as("the sender of another fetch on member %s", id).isZero();
+      fetchingFrom = request.from().id();
       Replica asker = replica;
+      // Some last longer than an election. This transport cannot abort one.
       after(
-          1 + random.nextInt(10),
+          1 + random.nextInt(isLossy && random.nextBoolean() ? 200 : 10),
           () -> {
             if (replica == asker) {
+              long leader = replica.raft.status().leader();
+              leaderChangesDuringFetch += leader != 0 && leader != fetchingFrom ? 1 : 0;
+              fetchingFrom = 0;
               guard(() -> copySnapshot(request, receiver));
             }
           });

@@ -26,7 +26,7 @@ class SnapshotsTest {
   private static final SnapshotMetadata NEW = new SnapshotMetadata(new EntryId(1, 20), MEMBERS);
 
   @Test
-  void previousSnapshotStaysUntilTheCompactionIsSynced() throws IOException {
+  void previousSnapshotStaysUntilTheCompactionIsWritten() throws IOException {
     WalConfig config =
         WalConfig.of(Path.of("/data"), new SimulatedFileSystem()).withSegmentBytes(1 << 20);
     try (Wal wal = Wal.openOrFormat(config, 1, 1, new Random(1))) {
@@ -37,12 +37,12 @@ class SnapshotsTest {
       store.apply(Store.put("k", "new", null));
       snapshots.save(NEW, store);
 
-      snapshots.onWritten(
-          new Persist(null, List.of(), null, new Persist.Compaction(NEW, 21), false));
+      snapshots.onWritten(new Persist(null, List.of(), new HardState(2, 1, 20), null, true));
       snapshots.load(OLD.id(), store);
       assertThat(store.get("k")).isEqualTo(new Reply(Outcome.OK, "old"));
 
-      snapshots.onWritten(new Persist(null, List.of(), new HardState(2, 1, 20), null, true));
+      snapshots.onWritten(
+          new Persist(null, List.of(), null, new Persist.Compaction(NEW, 21), true));
       assertThatIOException()
           .isThrownBy(() -> snapshots.load(OLD.id(), store))
           .withMessageContaining("is missing");

@@ -151,9 +151,9 @@ public final class MaelstromNode<C, R, M extends TypedMachine<C, R>> {
    * {@code System.out} is redirected to standard error. If the member cannot start or the machine
    * throws, the process exits with status 1, which fails the test.
    *
-   * <p>Data is kept in the directory that the environment variable {@code BALSA_DATA_DIR} names, as
-   * Balsa's harness sets it. Otherwise it is in temporary files, of which a database's are left
-   * behind. {@code BALSA_LEASE_MILLIS} turns on lease reads of that length.
+   * <p>Each node keeps its data in a folder of the directory that the environment variable {@code
+   * BALSA_DATA_DIR} names, as Balsa's harness sets it. Otherwise it is in temporary files, of which
+   * a database's are left behind. {@code BALSA_LEASE_MILLIS} turns on lease reads of that length.
    */
   public void run() {
     Main.run(this::start);

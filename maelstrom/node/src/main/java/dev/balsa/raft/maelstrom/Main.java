@@ -2,6 +2,7 @@
 package dev.balsa.raft.maelstrom;
 
 import dev.balsa.raft.lease.LeaseReads;
+import dev.balsa.raft.maelstrom.disk.UnlinkedFiles;
 import dev.balsa.raft.maelstrom.wire.Envelope;
 import dev.balsa.raft.maelstrom.wire.Lines;
 import dev.balsa.raft.maelstrom.wire.MalformedLineException;

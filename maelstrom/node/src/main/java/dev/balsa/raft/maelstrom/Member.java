@@ -3,6 +3,7 @@ package dev.balsa.raft.maelstrom;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.balsa.raft.lease.LeaseReads;
+import dev.balsa.raft.maelstrom.transport.MaelstromTransport;
 import dev.balsa.raft.maelstrom.wire.Envelope;
 import dev.balsa.raft.maelstrom.wire.ErrorCode;
 import dev.balsa.raft.maelstrom.wire.Json;

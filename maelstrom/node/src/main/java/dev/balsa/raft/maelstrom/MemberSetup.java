@@ -2,6 +2,9 @@
 package dev.balsa.raft.maelstrom;
 
 import dev.balsa.raft.lease.LeaseReads;
+import dev.balsa.raft.maelstrom.disk.TroubledDisk;
+import dev.balsa.raft.maelstrom.transport.MaelstromTransport;
+import dev.balsa.raft.maelstrom.transport.PeerNames;
 import dev.balsa.raft.maelstrom.wire.Lines;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftNode;

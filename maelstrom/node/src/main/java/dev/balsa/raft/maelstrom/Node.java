@@ -4,6 +4,10 @@ package dev.balsa.raft.maelstrom;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.balsa.raft.lease.LeaseReads;
+import dev.balsa.raft.maelstrom.disk.NodeDirectory;
+import dev.balsa.raft.maelstrom.disk.TroubledDisk;
+import dev.balsa.raft.maelstrom.transport.MaelstromTransport;
+import dev.balsa.raft.maelstrom.transport.PeerNames;
 import dev.balsa.raft.maelstrom.wire.Envelope;
 import dev.balsa.raft.maelstrom.wire.ErrorCode;
 import dev.balsa.raft.maelstrom.wire.Json;
@@ -19,7 +23,6 @@ import java.util.List;
 import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -98,14 +101,15 @@ final class Node implements AutoCloseable {
       return;
     }
     // A restarted member may be cut off, and its clients are running already.
-    boolean isNew = member == null && disk.list(dataDirectory).isEmpty();
+    boolean isNew = false;
     if (member == null) {
+      Path directory = NodeDirectory.of(disk, dataDirectory, peers.idOf(self));
+      isNew = disk.list(directory).isEmpty();
       this.peers = peers;
       MaelstromTransport transport = new MaelstromTransport(self, lines);
       member =
           starter.start(
-              new MemberSetup(
-                  self, peers, dataDirectory, disk, lines, transport, leases, onBroken));
+              new MemberSetup(self, peers, directory, disk, lines, transport, leases, onBroken));
       member
           .terminated()
           .exceptionally(
@@ -143,19 +147,7 @@ final class Node implements AutoCloseable {
         // Every member reaches every other one: there is nothing to arrange.
         lines.send(message.answer(Json.body("topology_ok")));
       }
-      case "balsa_disk" -> {
-        if (request.has("sync_ms")) {
-          disk.slowDown(TimeUnit.MILLISECONDS.toNanos(request.get("sync_ms").asLong()));
-        }
-        if (request.has("full")) {
-          disk.fill(request.get("full").asBoolean());
-        }
-        if (request.has("hold_back")) {
-          disk.holdBack(request.get("hold_back").asBoolean());
-        }
-        ObjectNode reply = Json.body("balsa_disk_ok").put("slowed_syncs", disk.slowedSyncs());
-        lines.send(message.answer(reply.put("failed_writes", disk.failedWrites())));
-      }
+      case "balsa_disk" -> lines.send(message.answer(disk.serve(request)));
       default -> {
         if (member == null) {
           refuse(message, ErrorCode.TEMPORARILY_UNAVAILABLE, "this node was not told who it is");

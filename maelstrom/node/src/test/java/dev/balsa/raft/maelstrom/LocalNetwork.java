@@ -89,8 +89,7 @@ final class LocalNetwork {
     Lines lines = new Lines(new Splitter());
     Thread output = new Thread(lines);
     output.start();
-    Node node =
-        new Node(starter, lines, files, directory.resolve(name), leaderWait, leases, onBroken);
+    Node node = new Node(starter, lines, files, directory, leaderWait, leases, onBroken);
     places.put(name, new Place(node, Executors.newSingleThreadExecutor(), output));
   }
 

@@ -3,6 +3,7 @@ package dev.balsa.raft.maelstrom;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.maelstrom.transport.MaelstromTransport;
 import dev.balsa.raft.maelstrom.wire.Envelope;
 import dev.balsa.raft.maelstrom.wire.Json;
 import dev.balsa.raft.maelstrom.wire.Lines;
@@ -87,7 +88,7 @@ class MaelstromHandshakeTest {
       Envelope line =
           new Envelope("n0", "n1", Json.body("raft_" + type.name().toLowerCase(Locale.ROOT)));
       assertThat(MaelstromTransport.carries(line)).as("%s", type).isTrue();
-      assertThat(SnapshotTransfers.carries(line)).as("%s", type).isFalse();
+      assertThat(line.type().startsWith("raft_snapshot_")).as("%s", type).isFalse();
     }
   }
 

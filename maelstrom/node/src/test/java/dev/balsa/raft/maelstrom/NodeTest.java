@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.balsa.raft.lease.LeaseReads;
+import dev.balsa.raft.maelstrom.disk.UnlinkedFiles;
+import dev.balsa.raft.maelstrom.transport.MaelstromTransport;
 import dev.balsa.raft.maelstrom.wire.Json;
 import dev.balsa.raft.node.RaftHost;
 import java.nio.file.Files;
@@ -106,7 +108,7 @@ class NodeTest {
     assertThat(network.ask("n2", init)).isEqualTo(Json.body("init_ok"));
     assertThat(network.ask("n2", read(1)).path("code").asInt()).isEqualTo(20);
     assertThat(temporary).isEmptyDirectory();
-    assertThat(directory.resolve("n2")).doesNotExist();
+    assertThat(directory.resolve("node-3")).doesNotExist();
   }
 
   @Test

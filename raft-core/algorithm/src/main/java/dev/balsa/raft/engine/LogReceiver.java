@@ -18,7 +18,6 @@ import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.PeerViolation.Kind;
 import dev.balsa.raft.model.SnapshotFetch;
 import dev.balsa.raft.model.SnapshotMetadata;
-import dev.balsa.raft.state.StateSink;
 import java.util.List;
 
 /**
@@ -27,32 +26,27 @@ import java.util.List;
  */
 final class LogReceiver {
   private final Raft raft;
-  private SnapshotFetch wanted;
+  private final SnapshotFetches fetches;
 
   /** The last route of an answer; nearly all go to one leader. */
   private Route replied;
 
   LogReceiver(Raft raft) {
+    this(raft, new SnapshotFetches(raft));
+  }
+
+  private LogReceiver(Raft raft, SnapshotFetches fetches) {
     this.raft = raft;
+    this.fetches = fetches;
   }
 
   /** The same for the twin {@code raft}. */
   LogReceiver copy(Raft raft) {
-    LogReceiver copy = new LogReceiver(raft);
-    copy.wanted = wanted;
-    return copy;
+    return new LogReceiver(raft, fetches.copy(raft));
   }
 
-  void encodeState(StateSink sink) {
-    if (sink.putPresence(wanted)) {
-      sink.put(wanted.from());
-      sink.put(wanted.snapshot());
-    }
-  }
-
-  /** Whether the host is fetching a snapshot. */
-  boolean isFetching() {
-    return wanted != null;
+  SnapshotFetches fetches() {
+    return fetches;
   }
 
   void onAppendEntries(AppendEntries append) {
@@ -202,12 +196,7 @@ final class LogReceiver {
     if (!repair().wants(snapshot) && maybeFastForward(snapshot, leader)) {
       return;
     }
-    // A fetch from this leader goes on even if there is a newer snapshot by now: a leader that
-    // takes them faster than they can be sent would otherwise never get one across.
-    if (wanted == null || wanted.from().id() != leader.id()) {
-      wanted = new SnapshotFetch(leader, snapshot);
-      raft.out().fetchSnapshot(wanted);
-    }
+    fetches.onOffer(new SnapshotFetch(leader, snapshot));
     raft.out().send(new InstallSnapshotResponse(replyTo(offer), raft.term(), snapshot.id(), true));
   }
 
@@ -217,7 +206,7 @@ final class LogReceiver {
     if (snapshot.index() > log.commitIndex() && !log.holds(snapshot.id())) {
       return false;
     }
-    wanted = null;
+    fetches.cancel();
     raft.changes().maybeCommitKnown(snapshot.id());
     acknowledge(leader, Math.max(snapshot.index(), log.commitIndex()));
     return true;
@@ -230,10 +219,10 @@ final class LogReceiver {
    */
   void onRepairResponse(RepairResponse response) {
     SnapshotMetadata snapshot = response.snapshot();
-    boolean isWaiting = raft.leader() == 0 && wanted == null && repair().wantsSnapshotForCorrupt();
+    boolean isWaiting =
+        raft.leader() == 0 && !fetches.isWanted() && repair().wantsSnapshotForCorrupt();
     if (isWaiting && snapshot != null && repair().replacesCorrupt(snapshot)) {
-      wanted = new SnapshotFetch(response.route().from(), snapshot);
-      raft.out().fetchSnapshot(wanted);
+      fetches.onOffer(new SnapshotFetch(response.route().from(), snapshot));
     }
   }
 
@@ -248,21 +237,14 @@ final class LogReceiver {
     }
   }
 
-  /** The leader has sent {@code received} for the snapshot that it offered. */
-  void onSnapshotReplaced(EntryId offered, SnapshotMetadata received) {
-    if (wanted != null && wanted.snapshot().id().equals(offered)) {
-      wanted = new SnapshotFetch(wanted.from(), received);
-    }
-  }
-
   /** The bytes are durable here as a file. */
   void onSnapshotReceived(SnapshotMetadata snapshot) {
-    if (wanted == null || !wanted.snapshot().id().equals(snapshot.id())) {
+    SnapshotFetch wanted = fetches.onReceived(snapshot.id());
+    if (wanted == null) {
       return;
     }
     MemberId leader = wanted.from();
     SnapshotMetadata offered = wanted.snapshot();
-    wanted = null;
     if (!raft.foundings().admits(offered)) {
       return;
     }
@@ -283,14 +265,14 @@ final class LogReceiver {
     }
   }
 
-  void onSnapshotFailed(EntryId snapshot) {
-    if (wanted == null || !wanted.snapshot().id().equals(snapshot)) {
-      return;
-    }
-    MemberId leader = wanted.from();
-    wanted = null;
-    if (raft.leader() == leader.id()) {
-      raft.out().send(new InstallSnapshotResponse(replyTo(leader), raft.term(), snapshot, false));
+  /** Reports a failed fetch after its pause, so that the leader offers a snapshot again. */
+  void onTick() {
+    SnapshotFetch failed = fetches.maybeEndPause();
+    if (failed != null && raft.leader() == failed.from().id()) {
+      raft.out()
+          .send(
+              new InstallSnapshotResponse(
+                  replyTo(failed.from()), raft.term(), failed.snapshot().id(), false));
     }
   }
 

@@ -111,7 +111,7 @@ public final class Raft {
     changes.encodeState(sink, lastNumber);
     out.encodeState(sink);
     requests.encodeState(sink);
-    receiver.encodeState(sink);
+    receiver.fetches().encodeState(sink);
     elections.encodeState(sink);
     settings.encodeState(sink);
     replacements.encodeState(sink);
@@ -320,6 +320,7 @@ public final class Raft {
         wake();
         role().onTick();
         requests.onTick();
+        receiver.onTick();
       }
     }
   }
@@ -331,7 +332,7 @@ public final class Raft {
 
   private long dueAt() {
     if (dueAt == UNKNOWN) {
-      dueAt = Math.min(role().dueAt(), requests.dueAt());
+      dueAt = Math.min(role().dueAt(), Math.min(requests.dueAt(), receiver.fetches().dueAt()));
     }
     return dueAt;
   }
@@ -374,7 +375,7 @@ public final class Raft {
 
   /** The leader has sent another snapshot than it offered. */
   public void onSnapshotReplaced(EntryId offered, SnapshotMetadata received) {
-    receiver.onSnapshotReplaced(offered, received);
+    receiver.fetches().onReplaced(offered, received);
   }
 
   /** The fetched snapshot is durable as a file. */
@@ -384,7 +385,17 @@ public final class Raft {
 
   /** The snapshot could not be fetched. */
   public void onSnapshotFailed(EntryId snapshot) {
-    receiver.onSnapshotFailed(snapshot);
+    receiver.fetches().onFailed(snapshot);
+  }
+
+  /** Whether the host has a fetch of a snapshot whose end it has not reported. */
+  public boolean isFetchRunning() {
+    return receiver.fetches().isRunning();
+  }
+
+  /** Whether the snapshot of that fetch is no longer wanted. */
+  public boolean isFetchSuperseded() {
+    return receiver.fetches().isSuperseded();
   }
 
   /** Messages to this peer are being dropped. */

@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A {@link RawNode} with the further inputs that Balsa's own host needs: repairing a corrupt log or
  * state, replacing a member that has lost its disk, and founding or recovering a group. Each of
- * them is safe only together with facts that the host stores, so they are no part of the API.
+ * them is safe only together with facts that the host stores, so they are no part of the API. It
+ * leaves the checks of {@link dev.balsa.raft.engine.HostGuard} to that host.
  *
  * <p><b>Threads.</b> As for {@link RawNode}.
  */
@@ -118,6 +119,14 @@ public final class HostedNode extends RawNode {
     }
     raft.wake();
     raft.elections().stepDownAndCampaign();
+  }
+
+  /**
+   * Whether the running fetch of a snapshot is no longer wanted. The host should abort it, because
+   * the next one waits for its end. Changes nothing.
+   */
+  public boolean isFetchSuperseded() {
+    return raft.isFetchSuperseded();
   }
 
   // Limits

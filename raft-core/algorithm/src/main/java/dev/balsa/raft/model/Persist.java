@@ -18,10 +18,10 @@ import java.util.List;
  *     the suffix from there on is replaced
  * @param hardState the new hard state, null if unchanged
  * @param compaction what may go at the log's head, null if nothing
- * @param mustSync whether anything here is a promise to the cluster. False for a compaction alone,
- *     whose record may ride with the next write; until that is durable the log may be found to
- *     begin with the snapshot before, which therefore has to stay. Also false for a commit index
- *     alone, which is written when a restart needs it, as after this member's removal
+ * @param mustSync whether anything here is a promise to the cluster. A {@code RawNode} also sets it
+ *     for a compaction: until that is durable the log may be found to begin with the snapshot
+ *     before, which therefore has to stay. False for a commit index alone, which is written when a
+ *     restart needs it, as after this member's removal
  */
 public record Persist(
     SnapshotMetadata reset,

@@ -16,6 +16,8 @@ import java.util.Objects;
  * @param termRuns runs of equal terms from {@code firstIndex} on, ascending: the first entry of
  *     each
  * @param configurations every {@link EntryType#CONFIGURATION} entry still held, ascending
+ * @param firstCorruptIndex the first entry held whose data is corrupt or torn, 0 if none. A {@link
+ *     dev.balsa.raft.RawNode} refuses such a log
  */
 public record RecoveredLog(
     HardState hardState,
@@ -23,11 +25,23 @@ public record RecoveredLog(
     long firstIndex,
     long lastIndex,
     List<EntryId> termRuns,
-    List<Entry> configurations) {
+    List<Entry> configurations,
+    long firstCorruptIndex) {
   public RecoveredLog {
     Objects.requireNonNull(hardState, "hardState");
     termRuns = List.copyOf(termRuns);
     configurations = List.copyOf(configurations);
+  }
+
+  /** A log whose entries are all intact. */
+  public RecoveredLog(
+      HardState hardState,
+      SnapshotMetadata snapshot,
+      long firstIndex,
+      long lastIndex,
+      List<EntryId> termRuns,
+      List<Entry> configurations) {
+    this(hardState, snapshot, firstIndex, lastIndex, termRuns, configurations, 0);
   }
 
   /** A group that was just bootstrapped with {@code snapshot} and has no entry. */
@@ -49,6 +63,7 @@ public record RecoveredLog(
             firstIndex,
             lastIndex,
             termRuns,
-            configurations);
+            configurations,
+            firstCorruptIndex);
   }
 }

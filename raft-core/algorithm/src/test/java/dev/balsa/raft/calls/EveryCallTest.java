@@ -79,7 +79,8 @@ class EveryCallTest {
     Status status = raw.status();
     for (long index = 0; index <= status.last().index() + 1; index++) {
       boolean isApplied = index >= status.snapshotIndex() && index <= status.appliedIndex();
-      assertThat(raw.canSnapshotAt(index)).isEqualTo(isApplied && moment != Moment.REPAIRING);
+      assertThat(raw.canSnapshotAt(index))
+          .isEqualTo(isApplied && moment != Moment.REPAIRING && moment != Moment.FETCHING_SNAPSHOT);
       if (raw.canSnapshotAt(index)) {
         assertThat(raw.copy().compact(raw.snapshotMetadata(index), index + 1))
             .isEqualTo(index > status.snapshotIndex());

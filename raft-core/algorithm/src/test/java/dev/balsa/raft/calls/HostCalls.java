@@ -64,6 +64,7 @@ final class HostCalls {
     add("isRefounding/0", HostedNode::isRefounding);
     add("successorFounding/0", HostedNode::successorFounding);
     add("isRestoring/0", HostedNode::isRestoring);
+    add("isFetchSuperseded/0", HostedNode::isFetchSuperseded);
     add("snapshotWantedAt/0", HostedNode::snapshotWantedAt);
     add("firstCorruptIndex/0", HostedNode::firstCorruptIndex);
     add("membershipBeforeTorn/0", HostedNode::membershipBeforeTorn);

@@ -190,7 +190,7 @@ class SnapshotTest {
     assertThat(node.commands()).hasSize(4);
   }
 
-  /** What was being fetched is given up with it, so that nothing newer waits for it. */
+  /** What was being fetched is given up with it, so that a newer one follows without a pause. */
   @Test
   void section7_aLogThatCaughtUpFetchesTheNextSnapshotThatItNeeds() {
     TestNode node = follower(1, 1);
@@ -200,6 +200,9 @@ class SnapshotTest {
     assertThat(node.commit()).isEqualTo(5);
     SnapshotMetadata next = snapshot(node, 2, 10);
     node.receive(node.peer(2).offers(5, next));
+    node.raw().onSnapshotFailed(id(2, 4));
+    node.settle();
+
     assertThat(node.snapshotFetch().snapshot()).isEqualTo(next);
   }
 
@@ -235,9 +238,10 @@ class SnapshotTest {
     node.receive(node.peer(2).offers(5, snapshot(node, 1, 10)));
     assertThat(node.snapshotFetch().from()).isEqualTo(TestNode.memberId(2));
     node.receive(node.peer(3).offers(6, snapshot(node, 1, 12)));
-    assertThat(node.snapshotFetch().from()).isEqualTo(TestNode.memberId(3));
     node.raw().onSnapshotReceived(snapshot(node, 1, 10));
     node.settle();
+
+    assertThat(node.snapshotFetch().from()).isEqualTo(TestNode.memberId(3));
     assertThat(node.status().last()).as("the first one is of no use any more").isEqualTo(id(1, 1));
   }
 
@@ -290,7 +294,7 @@ class SnapshotTest {
     SnapshotMetadata offered = snapshot(node, 1, 10);
     node.receive(node.peer(2).offers(1, offered));
     node.takeSent(InstallSnapshotResponse.class);
-    node.completeSnapshotFetch(null);
+    node.completeSnapshotFetch(null).tick(1);
     InstallSnapshotResponse told = node.takeOnly(InstallSnapshotResponse.class);
     assertThat(told.accepted()).isFalse();
     assertThat(told.snapshot()).isEqualTo(id(1, 10));
@@ -338,7 +342,7 @@ class SnapshotTest {
     node.receive(node.peer(2).offers(1, snapshot(node, 1, 10)));
     node.takeSent(InstallSnapshotResponse.class);
     node.goOnWithCopy();
-    node.completeSnapshotFetch(null);
+    node.completeSnapshotFetch(null).tick(1);
     assertThat(node.takeOnly(InstallSnapshotResponse.class).accepted()).isFalse();
   }
 

@@ -270,7 +270,7 @@ class SnapshotRequestTest {
     TestNode node = follower().damageMachine();
     node.restoreFromLeader();
     node.receive(node.peer(2).offers(1, snapshot(node, 4)));
-    node.completeSnapshotFetch(null);
+    node.completeSnapshotFetch(null).tick(1);
     node.receive(node.peer(2).offers(1, snapshot(node, 4)));
     node.receive(node.peer(3).beats(2, id(1, 4)));
     node.completeSnapshotFetch(file(node, 4, "of the former leader"));

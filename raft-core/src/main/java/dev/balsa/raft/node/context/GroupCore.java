@@ -247,6 +247,10 @@ public final class GroupCore {
     input().onSnapshotReceived(offered, received);
   }
 
+  public boolean isFetchSuperseded() {
+    return raw.isFetchSuperseded();
+  }
+
   public void onSnapshotFailed(EntryId snapshot) {
     input().onSnapshotFailed(snapshot);
   }

@@ -14,7 +14,6 @@ import dev.balsa.raft.node.context.StorageFaults;
 import dev.balsa.raft.node.context.TransferSpace;
 import dev.balsa.raft.node.durable.CheckpointFetch;
 import dev.balsa.raft.node.durable.DurableMachine;
-import dev.balsa.raft.node.sched.Backoff;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.Transport;
@@ -27,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fetches the snapshots that a leader offers to one group, one at a time, with a backoff after a
- * failure.
+ * Fetches the snapshots that the core of one group asks for, and reports the end of each fetch to
+ * it.
  *
  * <p><b>Threads.</b> The loop's alone; the transport's threads post their results to it.
  */
@@ -44,7 +43,7 @@ final class SnapshotFetcher {
   private final GroupCore core;
   private final BooleanSupplier isTaking;
   private final Runnable onEnded;
-  private final Backoff pause;
+
   final UnrecoveredWrites unrecovered;
 
   /** Null if the state is in memory. */
@@ -73,11 +72,8 @@ final class SnapshotFetcher {
   /** The highest index of a fetched snapshot that the core may have taken. */
   private long delivered;
 
-  /** To be fetched next. */
+  /** The core has asked for it, and it waits for the store, an operator or a rejection's pause. */
   private @Nullable SnapshotFetch wanted;
-
-  /** Could not be fetched. The core is notified after the pause, and the leader offers it again. */
-  private @Nullable SnapshotFetch failed;
 
   /** Why the last fetch failed; logged once, not with each attempt. */
   private @Nullable String lastFailure;
@@ -96,7 +92,7 @@ final class SnapshotFetcher {
     this.durable = durable;
     this.isTaking = isTaking;
     this.onEnded = onEnded;
-    this.pause = new Backoff(context.options.electionTicks());
+
     this.unrecovered = new UnrecoveredWrites(core, context.identity.bootEpoch());
   }
 
@@ -119,21 +115,31 @@ final class SnapshotFetcher {
   /** The core needs the leader's snapshot. */
   void fetch(SnapshotFetch fetch) {
     wanted = fetch;
-    abort();
-    maybeEndPause();
+    maybeAbort();
     maybeFetch();
   }
 
   /** The core takes a former leader's snapshot only in place of corrupt entries. */
   void onLeader(long leader) {
-    if (leader != 0 && leader != lastSender && core.firstCorruptIndex() == 0) {
+    long sender = wanted == null ? lastSender : wanted.from().id();
+    if (leader != 0 && leader != sender && core.firstCorruptIndex() == 0) {
+      abort();
+    }
+  }
+
+  /** The next fetch waits for the end of one that the core no longer wants. */
+  void maybeAbort() {
+    if (core.isFetchSuperseded()) {
       abort();
     }
   }
 
   /** The core would discard what is being fetched, and its sender may have gone silent. */
   private void abort() {
-    if (isFetching) {
+    if (wanted != null) {
+      core.onSnapshotFailed(wanted.snapshot().id());
+      wanted = null;
+    } else if (isFetching) {
       context.transport.abortFetch(group.id());
       if (checkpoint != null) {
         checkpoint.cancel();
@@ -141,17 +147,9 @@ final class SnapshotFetcher {
     }
   }
 
-  /** A failure with one leader is no reason to wait with the next. */
-  private void maybeEndPause() {
-    if (failed != null && wanted != null && !wanted.from().equals(failed.from())) {
-      failed = null;
-      pause.end();
-    }
-  }
-
   /** Begins the fetch that waits, if the store is free. */
   void maybeFetch() {
-    if (wanted == null || isTaking.getAsBoolean() || isFetching || failed != null) {
+    if (wanted == null || isTaking.getAsBoolean()) {
       return;
     }
     if (unrecovered.forbidFetch(wanted.snapshot().membership())) {
@@ -297,7 +295,6 @@ final class SnapshotFetcher {
     lastFailure = null;
     failures = 0;
     group.health().faults().clear(StorageFault.Step.FETCH);
-    pause.end();
     if (!group.isStopped()) {
       if (core.status().leader() == fetch.from().id()) {
         delivered = Math.max(delivered, received.index());
@@ -327,9 +324,7 @@ final class SnapshotFetcher {
       noteFault(cause);
       failedIndex = fetch.snapshot().index();
       group.touch();
-      failed = fetch;
-      pause.begin(group.ticks());
-      maybeEndPause();
+      core.onSnapshotFailed(fetch.snapshot().id());
       onEnded.run();
     }
   }
@@ -350,9 +345,7 @@ final class SnapshotFetcher {
     if (checkpoint != null) {
       return checkpoint.dueTick();
     }
-    if (failed != null) {
-      return pause.until();
-    }
+
     return wanted != null && rejectedUntil > 0 ? rejectedUntil : Long.MAX_VALUE;
   }
 
@@ -363,15 +356,6 @@ final class SnapshotFetcher {
     }
     if (checkpoint != null) {
       checkpoint.onTick(now);
-    }
-    if (failed != null && now >= pause.until()) {
-      SnapshotFetch fetch = failed;
-      failed = null;
-      if (wanted == null) {
-        core.onSnapshotFailed(fetch.snapshot().id());
-      }
-      // Else the core has been offered another one meanwhile, and waits for that.
-      maybeFetch();
     }
   }
 

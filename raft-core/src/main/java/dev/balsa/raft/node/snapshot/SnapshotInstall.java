@@ -114,6 +114,13 @@ public final class SnapshotInstall implements GroupPart {
   }
 
   @Override
+  public void onMessage(Message message) {
+    if (message instanceof InstallSnapshot) {
+      fetcher.maybeAbort();
+    }
+  }
+
+  @Override
   public boolean hasWork() {
     return !restored.isEmpty();
   }

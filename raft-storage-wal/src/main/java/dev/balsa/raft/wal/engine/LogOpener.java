@@ -33,9 +33,12 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 public final class LogOpener {
   private static final String TORN_WRITE_REMEDY =
-      "Nothing was changed. Only the last write is broken, as after a power cut. Start with repair"
-          + " on, which asks the other voters for an intact copy. Or discard it here with"
-          + " WalConfig.withDiscardTornWrite(true), which can lose entries if it was acknowledged";
+      "Nothing was changed. Only the last write is broken. It is corrupt, or a power cut has torn it"
+          + " under preview 15 or older, or with repair on. Keep this directory, remove the member, and"
+          + " let it join again under a new id on an empty directory. A RaftNode can instead start with"
+          + " repair on, which asks the other voters for an intact copy; a RawNode cannot. If the other"
+          + " members have no quorum, open the log once with WalConfig.withDiscardTornWrite(true), which"
+          + " can lose entries if the write was acknowledged";
 
   private LogOpener() {}
 

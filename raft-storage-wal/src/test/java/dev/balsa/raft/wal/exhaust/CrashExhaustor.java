@@ -149,7 +149,7 @@ final class CrashExhaustor implements Exhaustor {
         copy.crash(mode, random);
         tally.add(Tally.CASES);
         try {
-          promises = opens(copy, nothing, promises);
+          promises = opens(copy, promises);
         } catch (AssertionError | WalException e) {
           throw new AssertionError(at + ", killed, then " + mode + "\n" + e.getMessage(), e);
         }
@@ -162,7 +162,7 @@ final class CrashExhaustor implements Exhaustor {
       copy.crash(CrashMode.KEEP_ALL, random);
       tally.add(Tally.CASES);
       try {
-        cutAgain(copy, new CrashPlan(UnsyncedChange::bytes));
+        cutAgain(copy);
       } catch (AssertionError | WalException e) {
         throw new AssertionError(at + ", killed, then cut off\n" + e.getMessage(), e);
       }
@@ -188,38 +188,24 @@ final class CrashExhaustor implements Exhaustor {
       tally.add(Tally.CASES);
       try {
         if (random.nextInt(SECOND_CRASH) == 0) {
-          cutAgain(copy, plan);
+          cutAgain(copy);
         } else {
-          opens(copy, plan, story.promises());
+          opens(copy, story.promises());
         }
       } catch (AssertionError | WalException e) {
         throw new AssertionError(at + ", left " + plan + "\n" + e.getMessage(), e);
       }
     }
 
-    /** Null if the log did not open, for the one reason that it may have. */
-    private Promises opens(SimulatedFileSystem copy, CrashPlan plan, Promises promises)
-        throws IOException {
+    private Promises opens(SimulatedFileSystem copy, Promises promises) throws IOException {
       LogStory again = new LogStory(copy, layout, promises, 0);
-      try {
-        again.openOnly();
-        again.wal().close();
-        tally.add("opened");
-        return again.promises();
-      } catch (WalException e) {
-        requireAmbiguous(e, plan);
-        return null;
-      }
+      again.openOnly();
+      again.wal().close();
+      tally.add("opened");
+      return again.promises();
     }
 
-    private void requireAmbiguous(WalException e, CrashPlan plan) throws WalException {
-      if (!plan.leavesHole() || !e.getMessage().contains("the identifier of a finished batch")) {
-        throw e;
-      }
-      tally.add("stopped");
-    }
-
-    private void cutAgain(SimulatedFileSystem copy, CrashPlan first) throws IOException {
+    private void cutAgain(SimulatedFileSystem copy) throws IOException {
       LogStory again = new LogStory(copy, layout, story.promises(), random.nextLong());
       long target = copy.operations() + 1 + random.nextInt(random.nextBoolean() ? 40 : 120);
       copy.observe(
@@ -232,17 +218,11 @@ final class CrashExhaustor implements Exhaustor {
         again.live(3);
       } catch (SimulatedCrash e) {
         tally.add("cut twice");
-      } catch (WalException e) {
-        requireAmbiguous(e, first);
-        return;
-      }
+      } 
       copy.observe(null);
       CrashMode mode = CrashMode.values()[random.nextInt(CrashMode.values().length)];
-      CrashPlan second = new CrashPlan(mode.survivors(random));
-      copy.crash(second);
-      // Where the first recovery did not come to an end, what stopped it may stop the second.
-      boolean recovered = again.promises() != story.promises();
-      opens(copy, second.leavesHole() || recovered ? second : first, again.promises());
+      copy.crash(mode.survivors(random));
+      opens(copy, again.promises());
     }
   }
 }

@@ -58,7 +58,7 @@ class ExhaustTest {
     }
     assertThat(tally.of(Tally.CASES)).isGreaterThan(1000);
     assertThat(tally.of("cut twice")).isGreaterThan(100);
-    assertThat(tally.of("stopped")).isBetween(1L, tally.of("opened") / 5);
+    assertThat(tally.of("opened")).isGreaterThan(1000);
   }
 
   @Test

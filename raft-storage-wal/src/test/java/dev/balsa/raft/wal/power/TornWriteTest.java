@@ -124,7 +124,10 @@ class TornWriteTest {
   }
 
   private void prepare(boolean repairs, long... groups) throws IOException {
-    running = Wal.openOrFormat(config(live).withRepair(repairs), 7, 1, new Random(1));
+    // Without repair, only this option allows a write with one sync.
+    running =
+        Wal.openOrFormat(
+            config(live).withRepair(repairs).withDiscardTornWrite(true), 7, 1, new Random(1));
     for (long group : groups) {
       Membership alone = Membership.bootstrap(List.of(Member.of(1, "a")));
       running.bootstrap(group, SnapshotMetadata.bootstrap(group == SHARED ? THREE : alone));

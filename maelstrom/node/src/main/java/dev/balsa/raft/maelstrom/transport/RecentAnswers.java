@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.maelstrom;
+package dev.balsa.raft.maelstrom.transport;
 
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.ProposeResponse;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.maelstrom;
+package dev.balsa.raft.maelstrom.disk;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.balsa.raft.maelstrom.wire.Json;
 import dev.balsa.raft.wal.fs.FileSystem;
 import dev.balsa.raft.wal.fs.StorageFile;
 import java.io.IOException;
@@ -8,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
@@ -16,7 +19,7 @@ import java.util.concurrent.locks.LockSupport;
  * by itself; and which can be made to lose with the process what a power cut would take. Safe for
  * use by several threads.
  */
-final class TroubledDisk implements FileSystem {
+public final class TroubledDisk implements FileSystem {
   private final FileSystem real;
   private final AtomicLong slowedSyncs = new AtomicLong();
   private final AtomicLong failedWrites = new AtomicLong();
@@ -24,12 +27,28 @@ final class TroubledDisk implements FileSystem {
   private volatile boolean isFull;
   private volatile boolean isVolatile;
 
-  TroubledDisk(FileSystem real) {
+  public TroubledDisk(FileSystem real) {
     this.real = real;
   }
 
-  boolean isUnlinked() {
+  public boolean isUnlinked() {
     return real instanceof UnlinkedFiles;
+  }
+
+  /** Carries out a request {@code balsa_disk}, and returns the body of its answer. */
+  public ObjectNode serve(ObjectNode request) {
+    if (request.has("sync_ms")) {
+      slowDown(TimeUnit.MILLISECONDS.toNanos(request.get("sync_ms").asLong()));
+    }
+    if (request.has("full")) {
+      fill(request.get("full").asBoolean());
+    }
+    if (request.has("hold_back")) {
+      holdBack(request.get("hold_back").asBoolean());
+    }
+    return Json.body("balsa_disk_ok")
+        .put("slowed_syncs", slowedSyncs())
+        .put("failed_writes", failedWrites());
   }
 
   /** Each sync takes at least so long from now on. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.maelstrom;
+package dev.balsa.raft.maelstrom.transport;
 
 import static dev.balsa.raft.waiting.Waits.DEADLINE_SECONDS;
 import static dev.balsa.raft.waiting.Waits.await;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.maelstrom;
+package dev.balsa.raft.maelstrom.disk;
 
 import dev.balsa.raft.wal.fs.FileSystem;
 import dev.balsa.raft.wal.fs.StorageFile;
@@ -27,13 +27,13 @@ import org.jspecify.annotations.NullMarked;
  * <p><b>Threads.</b> Any.
  */
 @NullMarked
-final class UnlinkedFiles implements FileSystem {
+public final class UnlinkedFiles implements FileSystem {
   private final Path temporary;
   private final Map<Path, Inode> files = new HashMap<>();
   private final Set<Path> directories = new HashSet<>();
 
   /** The files take their space in {@code temporary}. */
-  UnlinkedFiles(Path temporary) {
+  public UnlinkedFiles(Path temporary) {
     this.temporary = temporary;
   }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.maelstrom;
+package dev.balsa.raft.maelstrom.transport;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.balsa.raft.spi.SnapshotStore;

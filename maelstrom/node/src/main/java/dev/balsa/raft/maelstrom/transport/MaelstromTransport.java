@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.maelstrom;
+package dev.balsa.raft.maelstrom.transport;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * first that arrives, so each carries the handshake, without which a group stays at feature level
  * 0.
  */
-final class MaelstromTransport implements Transport {
+public final class MaelstromTransport implements Transport {
   private static final Logger LOG = LoggerFactory.getLogger(MaelstromTransport.class);
 
   /** So begins the type of what members say to each other; that of the message follows. */
@@ -47,7 +47,7 @@ final class MaelstromTransport implements Transport {
   private volatile LogIdentity identity;
   private volatile Listener listener;
 
-  MaelstromTransport(String self, Lines lines) {
+  public MaelstromTransport(String self, Lines lines) {
     this.self = self;
     this.lines = lines;
     this.snapshots = new SnapshotTransfers(this::sendBody);
@@ -126,12 +126,12 @@ final class MaelstromTransport implements Transport {
   }
 
   /** Whether this is something that members say to each other. */
-  static boolean carries(Envelope message) {
+  public static boolean carries(Envelope message) {
     return message.type().startsWith(TYPE);
   }
 
   /** A member said something. */
-  void receive(Envelope message) {
+  public void receive(Envelope message) {
     if (SnapshotTransfers.carries(message)) {
       snapshots.receive(message);
       return;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.maelstrom;
+package dev.balsa.raft.maelstrom.transport;
 
 import dev.balsa.raft.node.Members;
 import java.util.List;
@@ -9,18 +9,18 @@ import java.util.TreeMap;
  * The nodes of a cluster, whom Maelstrom knows by name and Raft by number: the number is the place
  * in Maelstrom's list, from 1, which is the same for each of them and whenever it is started.
  */
-record PeerNames(List<String> names) {
-  PeerNames {
+public record PeerNames(List<String> names) {
+  public PeerNames {
     names = List.copyOf(names);
   }
 
   /** The number of this node, 0 if it is not one of them. */
-  long idOf(String name) {
+  public long idOf(String name) {
     return names.indexOf(name) + 1;
   }
 
   /** All of them; each is reached by its name. */
-  Members members() {
+  public Members members() {
     TreeMap<Long, String> addresses = new TreeMap<>();
     for (String name : names) {
       addresses.put(idOf(name), name);
