@@ -491,6 +491,7 @@ public abstract class TransportContract {
     start(1);
     start(2);
     introduce(1, 2);
+    introduce(2, 1);
     awaitConnected(1, 2);
     MemorySnapshot snapshot = new MemorySnapshot(size);
     listener(2).snapshot = snapshot::source;

@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FeatureLevelRaiseTest {
   private static final int NEWEST = RaftHost.supportedFeatureLevel();
   private static final int PREVIOUS = NEWEST - 1;
+  private static final int LOWEST = 8;
 
   private final TestCluster cluster = TestCluster.ofThree();
 
@@ -105,7 +106,7 @@ class FeatureLevelRaiseTest {
     cluster.crash(id);
     assertThat(OutcomeTest.failure(raise())).hasMessageContaining(id + " is not reachable");
     restart(id, PREVIOUS);
-    assertThat(OutcomeTest.failure(raise())).hasMessageContaining(id + " supports level 8");
+    assertThat(OutcomeTest.failure(raise())).hasMessageContaining(id + " supports level 9");
     assertThat(level()).isEqualTo(PREVIOUS);
     CompletableFuture<Membership> onFollower = cluster.follower().node().raiseFeatureLevel();
     cluster.settle();
@@ -123,7 +124,7 @@ class FeatureLevelRaiseTest {
     CompletableFuture<Membership> added =
         leader.node().changeMembership(MembershipChange.none().addLearner(Member.of(4, "m4")));
     cluster.settle();
-    assertThat(OutcomeTest.failure(added)).hasMessageContaining("4 supports feature level 8");
+    assertThat(OutcomeTest.failure(added)).hasMessageContaining("4 supports feature level 9");
   }
 
   @Test
@@ -145,18 +146,18 @@ class FeatureLevelRaiseTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 3, 7})
-  void aMajorityLiftsAnOldGroupToThePreviousLevelAndNoFurther(int old) {
+  void aMajorityLiftsAnOldGroupToTheLowestLevelAndNoFurther(int old) {
     cluster.restartAllWith(old);
     assertThat(level()).isEqualTo(old);
     cluster.restartAllWith(NEWEST);
     cluster.crash(3);
-    assertThat(level()).isEqualTo(PREVIOUS);
+    assertThat(level()).isEqualTo(LOWEST);
   }
 
   @Test
   void anOldGroupGetsItsFoundingIdAfterTheLift() {
     cluster.beginWithoutFoundingId();
-    assertThat(level()).isEqualTo(PREVIOUS);
+    assertThat(level()).isEqualTo(LOWEST);
     var founding = cluster.leader().status().membership().founding();
     assertThat(founding.isNone()).isFalse();
     assertThat(cluster.follower().status().membership().founding()).isEqualTo(founding);
@@ -167,7 +168,7 @@ class FeatureLevelRaiseTest {
     "7, 'it supports feature level 7, and this release needs 8. Stop all members, and start them'",
     "-1, make the transport carry Handshake.featureLevel"
   })
-  void aPeerBelowThePreviousLevelIsRefusedWithTheRemedy(int reported, String message) {
+  void aPeerBelowTheLowestLevelIsRefusedWithTheRemedy(int reported, String message) {
     foundWithOldRelease();
     upgradeAll();
     long id = cluster.follower().id;

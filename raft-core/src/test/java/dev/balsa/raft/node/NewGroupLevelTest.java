@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 class NewGroupLevelTest {
   private static final int NEWEST = RaftHost.supportedFeatureLevel();
   private static final int PREVIOUS = NEWEST - 1;
+  private static final int LOWEST = 8;
 
   /** Five hosts without groups. */
   private final TestCluster cluster = new TestCluster(5, 0, options -> {});
@@ -167,18 +168,28 @@ class NewGroupLevelTest {
   }
 
   @Test
-  void aFounderOfWhichNothingIsKnownMayRunThePreviousRelease() {
+  void aFounderOfWhichNothingIsKnownMayRunAtTheLowestLevel() {
     cluster.crash(3);
-    assertThat(start(1, 1, 2, 3).featureLevel()).isEqualTo(PREVIOUS);
+    assertThat(start(1, 1, 2, 3).featureLevel()).isEqualTo(LOWEST);
   }
 
   @Test
-  void theWarningNamesWhatThePreviousLevelLacks() {
+  void theWarningNamesWhatTheLowestLevelLacks() {
     try (CapturedLog log = new CapturedLog()) {
-      upgrade(1, 1, 2, 3);
+      cluster.crash(3);
+      start(1, 1, 2, 3);
       assertThat(log.text())
           .contains("runs at feature level 8, below level 9, and so lacks recorded facts")
           .contains("strict mode for a SQL");
+    }
+  }
+
+  @Test
+  void noRaiseIsAdvisedThatGainsNothing() {
+    try (CapturedLog log = new CapturedLog()) {
+      upgrade(1, 1, 2, 3);
+      start(1, 1, 2, 3);
+      assertThat(log.text()).doesNotContain("runs at feature level");
     }
   }
 }

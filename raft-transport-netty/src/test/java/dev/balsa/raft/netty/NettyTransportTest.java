@@ -669,6 +669,7 @@ class NettyTransportTest {
         start(TWO, options -> options.snapshotChunkBytes(SnapshotFrames.MAX_CHUNK_BYTES));
     listener.snapshot = new MemorySnapshot(3_000_000)::source;
     transport.addPeer(2, "127.0.0.1:" + sender.boundAddress().getPort());
+    sender.addPeer(1, "127.0.0.1:" + transport.boundAddress().getPort());
     MemorySnapshot.Receiver receiver = new MemorySnapshot.Receiver();
     transport.fetchSnapshot(FETCH, receiver);
     assertThat(await(receiver.outcomes)).isEqualTo("complete");
@@ -794,6 +795,7 @@ class NettyTransportTest {
         };
     listener.snapshot = snapshot::source;
     transport.addPeer(2, "127.0.0.1:" + sender.boundAddress().getPort());
+    sender.addPeer(1, "127.0.0.1:" + transport.boundAddress().getPort());
     MemorySnapshot.Receiver receiver = new MemorySnapshot.Receiver();
     transport.fetchSnapshot(FETCH, receiver);
     assertThat(reading.await(DEADLINE_SECONDS, TimeUnit.SECONDS)).isTrue();

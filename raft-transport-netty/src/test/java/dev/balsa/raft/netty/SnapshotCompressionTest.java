@@ -75,6 +75,14 @@ class SnapshotCompressionTest {
                 .options(options -> options.compressSnapshots(compresses))
                 .build());
     transport.start(new LogIdentity(CLUSTER, self, 1), listener);
+    if (self.equals(LEADER)) {
+      // Only a peer that was added gets a snapshot. The leader never has to reach it.
+      transport.addPeer(
+          FOLLOWER.id(),
+          "127.0.0.1:"
+              + closedLater(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()))
+                  .getLocalPort());
+    }
     return transport;
   }
 

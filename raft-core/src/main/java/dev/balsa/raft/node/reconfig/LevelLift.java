@@ -26,7 +26,10 @@ import org.slf4j.LoggerFactory;
 public final class LevelLift implements GroupPart {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
 
-  /** What the newest level adds. */
+  /** The highest level that adds a feature. A raise beyond it gains nothing, so none is advised. */
+  private static final int LAST_GAINFUL_LEVEL = 9;
+
+  /** What that level adds. */
   private static final String NEWEST_FEATURES =
       "recorded facts, idempotency keys in the database, strict mode for a SQL group that already has rows, sessions that TLS binds to their client, and some refusals of unsafe SQL";
 
@@ -68,6 +71,7 @@ public final class LevelLift implements GroupPart {
     // A copy begins at the level of its source, and Shards raises it to that of the catalog.
     if (isLifted
         && isBehind(status)
+        && membership.featureLevel() < LAST_GAINFUL_LEVEL
         && !membership.founding().isCopy()
         && context.state.reportedOldLevel.compareAndSet(false, true)) {
       LOG.warn(
@@ -75,7 +79,7 @@ public final class LevelLift implements GroupPart {
           status.self(),
           status.group(),
           membership.featureLevel(),
-          HostSettings.FEATURE_LEVEL,
+          LAST_GAINFUL_LEVEL,
           NEWEST_FEATURES);
     }
   }

@@ -143,7 +143,7 @@ final class CrashExhaustor implements Exhaustor {
     /** The process dies, the machine lives on; the power fails when the log is open again. */
     private void killProcess() throws IOException {
       SimulatedFileSystem copy = disk.copy();
-      CrashPlan nothing = new CrashPlan(UnsyncedChange::bytes);
+
       Promises promises = story.promises();
       for (CrashMode mode : List.of(CrashMode.KEEP_ALL, CrashMode.LOSE_ALL)) {
         copy.crash(mode, random);
@@ -218,7 +218,7 @@ final class CrashExhaustor implements Exhaustor {
         again.live(3);
       } catch (SimulatedCrash e) {
         tally.add("cut twice");
-      } 
+      }
       copy.observe(null);
       CrashMode mode = CrashMode.values()[random.nextInt(CrashMode.values().length)];
       copy.crash(mode.survivors(random));

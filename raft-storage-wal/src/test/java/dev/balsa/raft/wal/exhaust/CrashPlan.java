@@ -4,14 +4,10 @@ package dev.balsa.raft.wal.exhaust;
 import dev.balsa.raft.wal.sim.Survivors;
 import dev.balsa.raft.wal.sim.UnsyncedChange;
 
-/**
- * What a power cut leaves, and whether that left a hole in a write: its end, and less before it.
- */
+/** What a power cut leaves. */
 final class CrashPlan implements Survivors {
   private final Survivors survivors;
   private final StringBuilder kept = new StringBuilder();
-  private long lossy = -1;
-  private boolean leavesHole;
 
   CrashPlan(Survivors survivors) {
     this.survivors = survivors;
@@ -21,19 +17,7 @@ final class CrashPlan implements Survivors {
   public int kept(UnsyncedChange change) {
     int bytes = survivors.kept(change);
     kept.append(bytes == change.bytes() ? "+" : bytes == 0 ? "-" : "(" + bytes + ")");
-    if (change.kind() == UnsyncedChange.Kind.SECTOR) {
-      leavesHole |= bytes > 0 && lossy == change.operation();
-      lossy = bytes < change.bytes() ? change.operation() : lossy;
-    }
     return bytes;
-  }
-
-  /**
-   * Whether the end of some write is there, and not all that comes before it. Only then may the log
-   * take a write that was never finished for one that was damaged, and refuse to open.
-   */
-  boolean leavesHole() {
-    return leavesHole;
   }
 
   /** A sign for each piece: there, gone, or torn after so many bytes. */
