@@ -176,6 +176,9 @@
     <skipE2e>false</skipE2e>
     <!-- The tests to leave out, as a JUnit tag expression; "never" runs all. CONTRIBUTING.md explains the tags. -->
     <test.left.out>extended | ((slow | e2e) &amp; !smoke)</test.left.out>
+    <!-- More tests that one module leaves out. The samples set it to samples.left.out, which .ci/run sets. -->
+    <module.left.out>never</module.left.out>
+    <samples.left.out>never</samples.left.out>
     <!-- The seed of every jqwik property. With an empty value, jqwik draws fresh ones. -->
     <property.seed>1</property.seed>
     <jacoco.skip>true</jacoco.skip>
@@ -500,7 +503,7 @@
             <useModulePath>false</useModulePath>
             <argLine>@{coverage.agent} ${test.jvm.args} -XX:+UseSerialGC ${test.compiler}</argLine>
             <forkCount>${test.forks}</forkCount>
-            <excludedGroups>${test.left.out}</excludedGroups>
+            <excludedGroups>${test.left.out},${module.left.out}</excludedGroups>
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
               <property.seed>${property.seed}</property.seed>

@@ -15,6 +15,7 @@
   <description>Benchmarks of the core and of whole clusters; not published</description>
 
   <properties>
+    <module.left.out>${samples.left.out}</module.left.out>
     <jar.directory>${project.build.directory}/main</jar.directory>
     <test.forks>2</test.forks>
     <test.compiler>${quick.compiler}</test.compiler>
@@ -127,7 +128,7 @@
           <execution>
             <id>default-test</id>
             <configuration>
-              <excludedGroups>e2e,${test.left.out}</excludedGroups>
+              <excludedGroups>e2e,${test.left.out},${module.left.out}</excludedGroups>
             </configuration>
           </execution>
           <execution>

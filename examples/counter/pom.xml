@@ -15,6 +15,7 @@
   <description>The tutorial: the smallest replicated service</description>
 
   <properties>
+    <module.left.out>${samples.left.out}</module.left.out>
     <jar.directory>${project.build.directory}/main</jar.directory>
     <test.compiler>${search.compiler}</test.compiler>
   </properties>

@@ -15,6 +15,7 @@
   <description>A sharded job queue on Spring Boot and SQLite</description>
 
   <properties>
+    <module.left.out>${samples.left.out}</module.left.out>
     <!-- The oldest Boot that the starter supports. docs/3-build/jobs.md builds this code on the newest. -->
     <spring-boot.version>3.5.16</spring-boot.version>
     <!-- An application gets these from Boot's BOM. Change them with that version of Boot. -->
@@ -117,7 +118,7 @@
           <execution>
             <id>default-test</id>
             <configuration>
-              <excludedGroups>e2e,${test.left.out}</excludedGroups>
+              <excludedGroups>e2e,${test.left.out},${module.left.out}</excludedGroups>
             </configuration>
           </execution>
           <execution>

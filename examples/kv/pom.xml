@@ -15,6 +15,7 @@
   <description>A replicated key-value cluster that speaks the etcd v3 API</description>
 
   <properties>
+    <module.left.out>${samples.left.out}</module.left.out>
     <jar.directory>${project.build.directory}/main</jar.directory>
     <test.forks>2</test.forks>
     <test.compiler>${search.compiler}</test.compiler>
@@ -167,7 +168,7 @@
           <execution>
             <id>default-test</id>
             <configuration>
-              <excludedGroups>e2e,${test.left.out}</excludedGroups>
+              <excludedGroups>e2e,${test.left.out},${module.left.out}</excludedGroups>
             </configuration>
           </execution>
           <execution>

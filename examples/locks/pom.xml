@@ -15,6 +15,7 @@
   <description>Fair locks with leases and fencing tokens, on one group</description>
 
   <properties>
+    <module.left.out>${samples.left.out}</module.left.out>
     <jar.directory>${project.build.directory}/main</jar.directory>
     <test.compiler>${quick.compiler}</test.compiler>
   </properties>
@@ -82,7 +83,7 @@
           <execution>
             <id>default-test</id>
             <configuration>
-              <excludedGroups>e2e,${test.left.out}</excludedGroups>
+              <excludedGroups>e2e,${test.left.out},${module.left.out}</excludedGroups>
             </configuration>
           </execution>
           <execution>

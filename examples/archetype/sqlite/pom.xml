@@ -16,6 +16,7 @@
   <description>Generates a Maven project with a replicated service on SQLite, its client, its tests and its deployment</description>
 
   <properties>
+    <module.left.out>${samples.left.out}</module.left.out>
     <release.skip>false</release.skip>
     <test.compiler>${quick.compiler}</test.compiler>
     <generated.resources>${project.build.directory}/generated-resources</generated.resources>

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Runs {@code bench http} for too short a time to say anything about speed. */
 @Timeout(300)
+@Tag("always")
 class HttpCommandTest {
   @Test
   @Tag("e2e")

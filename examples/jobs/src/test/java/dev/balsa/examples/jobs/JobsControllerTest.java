@@ -23,6 +23,7 @@ import org.springframework.boot.availability.ReadinessState;
 
 @Timeout(300)
 @Tag("slow")
+@Tag("always")
 class JobsControllerTest {
   private final HttpClient http =
       HttpClient.newBuilder().proxy(HttpClient.Builder.NO_PROXY).build();

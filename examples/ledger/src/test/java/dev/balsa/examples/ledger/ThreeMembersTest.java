@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Restarts, a member that was down, and a lost quorum. */
 @Tag("slow")
+@Tag("always")
 class ThreeMembersTest {
   @TempDir Path root;
   private Members peers;

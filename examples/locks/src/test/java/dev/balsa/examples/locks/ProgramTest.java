@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @EnabledOnOs(OS.LINUX)
 @Timeout(60)
+@Tag("always")
 class ProgramTest {
   @TempDir Path directory;
 

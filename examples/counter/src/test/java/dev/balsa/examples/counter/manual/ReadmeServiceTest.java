@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** The README's server and simulation, around the account of {@link SimulatedPagesTest}. */
 @Tag("slow")
+@Tag("always")
 class ReadmeServiceTest {
   record Balance() {}
 

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.Test;
 
 /** Simulates the in-memory state machines of the README and the manual, with the preset. */
 @Tag("slow")
+@Tag("always")
 class SimulatedPagesTest {
   sealed interface Command {}
 

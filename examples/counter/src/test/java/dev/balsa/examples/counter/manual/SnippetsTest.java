@@ -37,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>The blocks of {@link #PROJECTS} form Maven projects, which {@code .ci/release check} runs.
  */
+@Tag("always")
 class SnippetsTest {
   private static final List<Path> PROJECTS =
       List.of(

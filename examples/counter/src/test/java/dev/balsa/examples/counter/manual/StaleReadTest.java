@@ -37,6 +37,7 @@ import org.junit.jupiter.api.Test;
  * </pre>
  */
 @Tag("slow")
+@Tag("always")
 class StaleReadTest {
   /**
    * Any seed will do as the first. This one fails, and its last moments show each kind of fault.

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("e2e")
 @Timeout(300)
 @ExtendWith(SharedCluster.class)
+@Tag("always")
 class EtcdctlTest {
   private static Cluster cluster;
 

@@ -11,7 +11,6 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /** The project's own files. */
 public final class Project {
@@ -30,13 +29,6 @@ public final class Project {
   /** Everything that a shell runs. */
   static List<Path> shellScripts() {
     return files(Project::isShellScript);
-  }
-
-  /** The names of all test classes, without their packages. */
-  static Set<String> tests() {
-    return files(path -> path.toString().endsWith("Test.java")).stream()
-        .map(path -> path.getFileName().toString().replace(".java", ""))
-        .collect(Collectors.toSet());
   }
 
   private interface Choice {
