@@ -128,7 +128,8 @@ final class SimulatedCluster {
     }
 
     void cutPower() {
-      disk.crash(CrashMode.values()[random.nextInt(CrashMode.values().length)], random);
+      List<CrashMode> modes = List.of(CrashMode.values());
+      disk.crash(modes.get(random.nextInt(modes.size())), random);
       isCut = false;
       replica = null;
       fetchingFrom = 0;

@@ -113,11 +113,22 @@ class JetcdTest {
             .getKVClient()
             .put(
                 bytes("jetcd-leased"), bytes("1"), PutOption.builder().withLeaseId(lease).build()));
-    BlockingQueue<LeaseKeepAliveResponse> alive = new LinkedBlockingQueue<>();
+    // jetcd stops renewing once a whole time to live has passed without a response, also if its own
+    // JVM was stalled. The lease must outlast such a stall, and a failure must say which side gave
+    // up.
+    BlockingQueue<Object> alive = new LinkedBlockingQueue<>();
     CloseableClient renewal =
-        client.getLeaseClient().keepAlive(lease, Observers.observer(alive::add));
+        client
+            .getLeaseClient()
+            .keepAlive(
+                lease,
+                Observers.<LeaseKeepAliveResponse>builder()
+                    .onNext(response -> alive.add(response.getTTL()))
+                    .onError(alive::add)
+                    .onCompleted(() -> alive.add("jetcd gave up on its own deadline"))
+                    .build());
     for (int i = 0; i < 3; i++) {
-      assertThat(alive.poll(DEADLINE_SECONDS, SECONDS).getTTL()).isEqualTo(10);
+      assertThat(alive.poll(DEADLINE_SECONDS, SECONDS)).isEqualTo(10L);
     }
     renewal.close();
     assertThat(
