@@ -82,8 +82,7 @@ class FeatureLevelRaiseTest {
     assertThat(level()).isEqualTo(PREVIOUS);
     cluster.all().forEach(member -> restart(member.id, NEWEST));
     assertThat(level()).isEqualTo(PREVIOUS);
-    assertThat(SleepingCluster.gauge(cluster.follower(), "groups_below_feature_level"))
-        .isEqualTo(1);
+    assertThat(SleepingCluster.gauge(cluster.follower(), "groups_below_feature_level")).isZero();
 
     long id = cluster.follower().id;
     restart(id, PREVIOUS);
@@ -152,6 +151,7 @@ class FeatureLevelRaiseTest {
     cluster.restartAllWith(NEWEST);
     cluster.crash(3);
     assertThat(level()).isEqualTo(LOWEST);
+    assertThat(SleepingCluster.gauge(cluster.leader(), "groups_below_feature_level")).isEqualTo(1);
   }
 
   @Test

@@ -42,7 +42,7 @@ public final class HostState {
   /** Whether the log has named the release that this host runs. */
   public final AtomicBoolean reportedRelease = new AtomicBoolean();
 
-  /** Whether the log has said that a group runs below the newest feature level. */
+  /** Whether the log has said that a group would gain features by a raise. */
   public final AtomicBoolean reportedOldLevel = new AtomicBoolean();
 
   /** Whether the log has said that this build cannot be hashed. */

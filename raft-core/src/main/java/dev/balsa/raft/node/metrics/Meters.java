@@ -304,7 +304,7 @@ public final class Meters {
   @Help(unit = "groups", text = "Groups that have met another founding of themselves")
   public final Gauge foundingConflicts = new Gauge();
 
-  @Help(unit = "groups", text = "Running groups below the newest feature level")
+  @Help(unit = "groups", text = "Running groups that would gain features by a raise of their level")
   public final Gauge groupsBelowFeatureLevel = new Gauge();
 
   @Help(unit = "version", text = "The lowest application version that a running group uses")

@@ -44,10 +44,10 @@ public final class LevelLift implements GroupPart {
     this.core = core;
   }
 
-  /** Whether this group has a leader, and runs below the newest level. */
+  /** Whether this group has a leader, and would gain features by a raise. */
   public static boolean isBehind(Status status) {
     Membership membership = status.membership();
-    return membership.featureLevel() < HostSettings.FEATURE_LEVEL
+    return membership.featureLevel() < LAST_GAINFUL_LEVEL
         && status.leader() != 0
         && membership.id().index() <= status.hardState().commit()
         && membership.binds(status.self());
@@ -71,7 +71,6 @@ public final class LevelLift implements GroupPart {
     // A copy begins at the level of its source, and Shards raises it to that of the catalog.
     if (isLifted
         && isBehind(status)
-        && membership.featureLevel() < LAST_GAINFUL_LEVEL
         && !membership.founding().isCopy()
         && context.state.reportedOldLevel.compareAndSet(false, true)) {
       LOG.warn(

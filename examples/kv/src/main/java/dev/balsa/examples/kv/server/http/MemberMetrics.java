@@ -281,7 +281,7 @@ public final class MemberMetrics {
     gauge(
         all,
         "balsa_feature_level_outdated",
-        "Whether the cluster runs below the newest feature level.",
+        "Whether a raise of the feature level would add features.",
         isRaised("groups_below_feature_level"));
     gauge(
         all,
