@@ -179,6 +179,18 @@ class HostGuardTest {
   }
 
   @Test
+  void commandsThatExceedOneMessageTogetherAreNotForwarded() {
+    elect(first);
+    byte[] third = new byte[400_000];
+
+    Refusal refusal = second.forward(new RequestId(1, 1), List.of(third, third, third));
+
+    assertThat(refusal.reason()).isEqualTo(Refusal.Reason.TOO_LARGE);
+    assertThat(refusal.detail()).contains("forward them in several calls");
+    assertThat(second.forward(new RequestId(1, 1), List.of(third, third))).isNull();
+  }
+
+  @Test
   void aCompactionIsSynced() {
     elect(first);
     long applied = first.status().appliedIndex();
@@ -224,7 +236,7 @@ class HostGuardTest {
 
   private static void assertLacksQuorum(RawNode leader, MembershipChange change) {
     Refusal refusal = leader.proposeMembership(change).refusal();
-    assertThat(refusal.reason()).isEqualTo(Refusal.Reason.INVALID_CHANGE);
+    assertThat(refusal.reason()).isEqualTo(Refusal.Reason.TIMED_OUT);
     assertThat(refusal.detail()).contains("no quorum of the voters after this change");
   }
 }

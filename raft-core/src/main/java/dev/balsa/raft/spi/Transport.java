@@ -531,8 +531,9 @@ public interface Transport extends AutoCloseable {
     /**
      * Whether this peer may read the group's snapshots now. A transport that knows who is fetching
      * asks before {@link #openSnapshot} and again during the transfer, and ends it on false. The
-     * default allows every peer that was given to {@link #addPeer} and not removed since. Such a
-     * transport serves no other peer, whatever this returns.
+     * default adds no limit of its own. {@code NettyTransport} serves only peers that were given to
+     * {@link #addPeer} and not removed since, whatever this returns, and other transports should
+     * too.
      */
     default boolean mayFetchSnapshot(long group, MemberId peer) {
       return true;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.engine;
 
+import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.FirstElection;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.Persist;
@@ -64,7 +65,7 @@ public final class HostGuard {
           "the log's entry at index "
               + log.firstCorruptIndex()
               + " is corrupt or torn, and RawNode cannot repair it. Keep this directory, remove the"
-              + " member, and add it under a new id on an empty directory. Open the log of a RawNode"
+              + " member, and add it under a new id on an empty directory. Open that new log"
               + " with repair off, so that a power cut tears no entry. If the other members have no"
               + " quorum, see docs/2-algorithm/pure-core.md#a-log-that-does-not-open");
     }
@@ -81,22 +82,37 @@ public final class HostGuard {
               + raft.config().bootEpoch()
               + ", and a higher sequence than the one before");
     }
-    for (byte[] command : commands) {
-      // The leader checks this too, but the transport could drop the message on its way there.
-      if (command.length > raft.config().maxCommandBytes()) {
-        return raft.refusal(
-            Refusal.Reason.TOO_LARGE,
-            "a command of "
-                + command.length
-                + " bytes exceeds maxCommandBytes="
-                + raft.config().maxCommandBytes());
-      }
+    String excess = excessOf(commands);
+    if (excess != null) {
+      return raft.refusal(Refusal.Reason.TOO_LARGE, excess);
     }
     Refusal refusal = raft.requests().forward(first, commands);
     if (refusal == null) {
       lastForward = first.sequence();
     }
     return refusal;
+  }
+
+  /** The transport would drop a message that is too large, and the host would get no answer. */
+  private @Nullable String excessOf(List<byte[]> commands) {
+    int commandLimit = raft.config().maxCommandBytes();
+    long total = 0;
+    for (byte[] command : commands) {
+      if (command.length > commandLimit) {
+        return "a command of " + command.length + " bytes exceeds maxCommandBytes=" + commandLimit;
+      }
+      total += command.length + Entry.OVERHEAD_BYTES;
+    }
+    // The transport must carry this much for the leader's appends anyway.
+    long limit =
+        Math.max((long) commandLimit + Entry.OVERHEAD_BYTES, raft.config().maxBytesPerAppend());
+    return total <= limit
+        ? null
+        : "these commands take "
+            + total
+            + " bytes as entries, and one message carries "
+            + limit
+            + "; forward them in several calls";
   }
 
   /**
@@ -126,11 +142,10 @@ public final class HostGuard {
         && !leader.reconfiguration().hasQuorumAfter(change)) {
       return ProposeResult.refused(
           raft.refusal(
-              Refusal.Reason.INVALID_CHANGE,
+              Refusal.Reason.TIMED_OUT,
               "no quorum of the voters after this change has answered within electionTicks="
                   + raft.config().electionTicks()
-                  + "; start them, remove the unreachable ones first, and add a new member as a"
-                  + " learner before it votes"));
+                  + "; retry once they answer, or remove the unreachable ones first. Add a new member as a learner before it votes"));
     }
     return raft.requests().proposeMembership(change);
   }

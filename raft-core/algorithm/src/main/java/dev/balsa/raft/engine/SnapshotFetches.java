@@ -27,7 +27,7 @@ final class SnapshotFetches {
   /** The fetch that the host was given, and whose end it has not reported. */
   private @Nullable SnapshotFetch running;
 
-  /** The length of the last pause; 0 unless the last fetch from the wanted sender has failed. */
+  /** The length of the last pause; 0 once a fetch has succeeded, or was cancelled. */
   private long pauseTicks;
 
   /** The tick at which the failure of {@link #wanted} is reported to its sender. */
@@ -101,8 +101,7 @@ final class SnapshotFetches {
 
   private void maybeStart() {
     // The host's store writes one snapshot at a time. A host that dropped a second fetch would
-    // leave
-    // this member waiting for it forever.
+    // leave this member waiting for it forever.
     if (running == null && wanted != null) {
       running = wanted;
       raft.out().fetchSnapshot(wanted);
