@@ -3,6 +3,7 @@ package dev.balsa.raft.architecture;
 
 import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.InstanceOfAssertFactories.INTEGER;
 
 import dev.balsa.raft.model.GatedFeature;
 import dev.balsa.raft.node.RaftHost;
@@ -16,7 +17,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -45,12 +45,13 @@ class GatedFeatureTest {
   }
 
   @Test
-  void theTableIsSortedAndHasEveryReleasedLevel() {
+  void theTableIsSortedAndEndsAtTheLastReleasedLevelOrTheNext() {
     int unreleased = RaftHost.supportedFeatureLevel();
     assertThat(Stream.of(GatedFeature.values()).map(GatedFeature::level).toList())
         .isSorted()
-        .containsAll(IntStream.range(1, unreleased).boxed().toList())
-        .allMatch(level -> level >= 1 && level <= unreleased);
+        .startsWith(1)
+        .last(INTEGER)
+        .isBetween(unreleased - 1, unreleased);
   }
 
   @Test

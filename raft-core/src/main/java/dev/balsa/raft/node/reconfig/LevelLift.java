@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.reconfig;
 
+import dev.balsa.raft.model.GatedFeature;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
@@ -10,6 +11,7 @@ import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.sched.HostLogger;
+import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,7 +29,7 @@ public final class LevelLift implements GroupPart {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
 
   /** The highest level that adds a feature. A raise beyond it gains nothing, so none is advised. */
-  private static final int LAST_GAINFUL_LEVEL = 9;
+  private static final int LAST_GAINFUL_LEVEL = List.of(GatedFeature.values()).getLast().level();
 
   /** What that level adds. */
   private static final String NEWEST_FEATURES =

@@ -31,11 +31,13 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The log of a host that drives a {@link RawNode} itself, after a power cut within a write. */
+@Tag("W2")
 class RawNodeLogTest {
   private static final long GROUP = 1;
   private static final Entry ANSWERED = command(1);
