@@ -15,9 +15,11 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Results have their declared types and share nothing mutable, and queries change nothing. */
+@Tag("slow")
 class ResultsAndQueriesTest {
   private static TestMachine<Shop.Command, Shop.Result, Shop> start(Supplier<Shop> machines) {
     return TestMachine.start(Shop.COMMANDS, machines).failOnWarnings();

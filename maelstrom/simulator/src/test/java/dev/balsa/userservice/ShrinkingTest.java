@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A failure is reported as the few commands and waits that cause it. */
+@Tag("slow")
 class ShrinkingTest {
   private static TypedSimulation<?, ?, Desk> of(Supplier<Desk> machines) {
     return Simulation.of(machines, Desk.COMMANDS, Desk::anyCommand)
@@ -155,7 +156,6 @@ class ShrinkingTest {
   }
 
   @Test
-  @Tag("slow")
   void twinFindsAFieldThatOnlyALateRunSets() {
     class Remembering extends Desk {
       private long bonus;
@@ -178,7 +178,6 @@ class ShrinkingTest {
   }
 
   @Test
-  @Tag("slow")
   void logOfAFailedSeedShrinks() {
     AtomicBoolean hasSeedBegun = new AtomicBoolean(); // hides the mistake from the search
     class Full extends Desk.Expiring {

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The simulation without a model passes correct machines, and explains wrong ones. */
+@Tag("slow")
 class TypedSimulationTest {
   private static <M extends Desk> TypedSimulation<Desk.Command, Desk.Ticket, M> of(
       Supplier<M> machines) {
@@ -39,7 +40,6 @@ class TypedSimulationTest {
   }
 
   @Test
-  @Tag("slow")
   void correctMachinePassesAndTheReportSaysWhatWasChecked() {
     SimulationReport report = of(Desk::new).query(Desk::waiting).check();
 
@@ -55,7 +55,6 @@ class TypedSimulationTest {
   }
 
   @Test
-  @Tag("slow")
   void timedMachinePassesWithAQueryOfTheTime() {
     SimulationReport report =
         of(Desk.Expiring::new).query(Desk::waiting).query(Desk.Expiring::now).check();
@@ -65,7 +64,6 @@ class TypedSimulationTest {
   }
 
   @Test
-  @Tag("slow")
   void upgradeFromCodeWithOtherClassesPassesAndRaisesTheVersion() {
     AtomicLong version = new AtomicLong();
     SimulationReport report =
@@ -80,7 +78,6 @@ class TypedSimulationTest {
   }
 
   @Test
-  @Tag("slow")
   void commandsOfTheNewestVersionAloneGetTheirRaise() {
     SimulationReport report =
         Simulation.of(Desk.Second::new, Desk.COMMANDS, chance -> new Desk.Leave("a"))
@@ -155,7 +152,6 @@ class TypedSimulationTest {
   }
 
   @Test
-  @Tag("slow")
   void queryOfALocalClockFails() {
     fails(
         briefly(of(Desk::new).query(Desk::waiting).query(desk -> System.nanoTime())),
@@ -172,7 +168,6 @@ class TypedSimulationTest {
   }
 
   @Test
-  @Tag("slow")
   void resultThatARetryGetsDifferentlyFails() {
     Codec<Desk.Ticket> lossy =
         Codec.of(
@@ -182,7 +177,6 @@ class TypedSimulationTest {
   }
 
   @Test
-  @Tag("slow")
   void resultThatChangesLaterFails() {
     class Reusing extends Desk {
       private final byte[] code = new byte[1];
@@ -197,7 +191,6 @@ class TypedSimulationTest {
   }
 
   @Test
-  @Tag("slow")
   void newBehaviorBeforeTheRaiseFails() {
     class Hasty extends Desk.Second {
       @Override
@@ -213,7 +206,6 @@ class TypedSimulationTest {
   }
 
   @Test
-  @Tag("slow")
   void newStateBeforeTheRaiseFails() {
     class Counting extends Desk.Second {
       @Override
@@ -232,7 +224,6 @@ class TypedSimulationTest {
   }
 
   @Test
-  @Tag("slow")
   void upgradeIgnoresAFieldThatIsNotReplicated() {
     class Metered extends Desk.Second {
       final AtomicLong calls = new AtomicLong();

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A short simulation with a model fails a wrong service, and means something for a correct one. */
+@Tag("slow")
 class VerdictsTest {
   /** Each command is a new customer, so none is rejected. */
   private record Joins(Supplier<Desk> machines)
@@ -49,7 +50,6 @@ class VerdictsTest {
   }
 
   @Test
-  @Tag("slow")
   void mostSeedsOfTenSecondsAreNotVacuous() {
     SimulationReport report =
         Simulation.of(new Joins(Desk::new))

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A leader transfers to a voter of higher priority. An election timeout is 10 ticks. */
+@Tag("slow")
 class PriorityTransferTest {
   private final TestCluster cluster = TestCluster.ofThree();
   private final TestMember leader = cluster.leader();
@@ -77,7 +78,6 @@ class PriorityTransferTest {
   }
 
   @Test
-  @Tag("slow")
   void aFlappingMemberIsGivenLeadershipOnlyAFewTimes() {
     change(MembershipChange.none().setPriority(preferred.id, 1));
     for (int i = 0; i < 20; i++) {

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Reads that wait for a condition, on a cluster with a test clock. */
+@Tag("slow")
 class ReadWhenTest {
   private static final Duration LONG = Duration.ofDays(1);
   private static final int TICKS_PER_MINUTE = 600;
@@ -304,7 +305,6 @@ class ReadWhenTest {
   }
 
   @Test
-  @Tag("slow")
   void underLoadQueriesGetATwentiethOfTheTimeAndAllCatchUpWhenItEnds() {
     start();
     AtomicInteger runs = new AtomicInteger();

@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Leadership stops moving when moving does not help. An election timeout is 10 ticks. */
 @SuppressWarnings("FutureReturnValueIgnored") // the effects are asserted
+@Tag("slow")
 class UnhelpfulTransferTest {
   private final Map<Long, Integer> stallEnds = new TreeMap<>();
   private TestCluster cluster;
@@ -76,7 +77,6 @@ class UnhelpfulTransferTest {
 
   @ParameterizedTest
   @CsvSource({"3,70,2", "5,70,2", "3,200,3", "5,400,4"})
-  @Tag("slow")
   void aStallThatFollowsLeadershipIsWaitedOut(int size, int stallTicks, int terms) {
     start(size);
     stallWhenReady(member -> true, stallTicks);

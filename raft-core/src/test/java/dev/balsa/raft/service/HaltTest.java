@@ -40,6 +40,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A typed machine that throws halts its replica, and the operator skips the entry. */
+@Tag("slow")
 class HaltTest {
   @TempDir Path directory;
   private final Set<Long> fixed = new HashSet<>();
@@ -466,7 +467,6 @@ class HaltTest {
   }
 
   @Test
-  @Tag("slow")
   void nodeFromTheBuilderHaltsByDefaultAndCanSkip() throws Exception {
     Fragile.InMemory machine = new Fragile.InMemory(false);
     CompletableFuture<Throwable> halted = new CompletableFuture<>();

@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Admission harms no caller that arrival order would serve; see {@link MixSearch}. */
 @Timeout(1200)
+@Tag("slow")
 class MixSearchTest {
   /** The share of fresh mixes that may fail, as admission.md states it. */
   private static final double ACCEPTED_RATE = 0.03;
@@ -36,7 +37,6 @@ class MixSearchTest {
   /** In each, workers rotate over the members, and look like a front end there. */
   @ParameterizedTest
   @ValueSource(longs = {293, 358})
-  @Tag("slow")
   void aFrontEndIsServedBesideWorkersThatChangeMembers(long seed) {
     MixVerdict verdict = MixSearch.judge(seed);
     assertThat(verdict.isVacuous).isFalse();
@@ -44,7 +44,6 @@ class MixSearchTest {
   }
 
   @Test
-  @Tag("slow")
   void twentyMixes() {
     search(11, 30);
   }
@@ -59,7 +58,6 @@ class MixSearchTest {
    * {@code .ci/seeds} sets the properties. A short search may meet more than its share of delays.
    */
   @Test
-  @Tag("slow")
   @Timeout(value = 10, unit = TimeUnit.DAYS)
   void anySeeds() throws IOException {
     long first = Long.getLong("mixes.seed", 4);

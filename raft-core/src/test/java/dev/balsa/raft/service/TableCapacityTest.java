@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * <p>The days keep the real time to live. They divide the rate and the table's limits by one
  * factor, which leaves a call every 30 s. {@code -Dday.unscaled=true} runs them at their full size.
  */
+@Tag("slow")
 class TableCapacityTest {
   private static final Path MANUAL = Path.of("../docs");
   private static final boolean IS_UNSCALED = Boolean.getBoolean("day.unscaled");
@@ -43,7 +44,6 @@ class TableCapacityTest {
 
   @ParameterizedTest
   @CsvSource({"100, 128, 4-operate/deployment.md", "1000, 1024, 5-reference/settings.md"})
-  @Tag("slow")
   void aDayOfKeys(int perSecond, long mebibytes, String page) {
     assertThat(MANUAL.resolve(page)).content().contains("--max-bytes " + mebibytes + "MiB");
     runDay(perSecond, mebibytes, () -> addKey(client));
@@ -55,7 +55,6 @@ class TableCapacityTest {
   }
 
   @Test
-  @Tag("slow")
   void aDayOfClientsThatNeverClose() {
     runDay(1, 128, () -> client.openSession().thenCompose(session -> session.propose(1L)));
   }

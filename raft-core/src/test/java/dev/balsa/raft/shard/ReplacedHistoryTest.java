@@ -29,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * serve again, even if the restored one on host 3 never reaches them. Hosts 1 to 3 are the
  * catalog's voters.
  */
+@Tag("slow")
 class ReplacedHistoryTest {
   private final Hosts hosts = new Hosts();
   private Backup backup;
@@ -185,7 +186,6 @@ class ReplacedHistoryTest {
   }
 
   @Test
-  @Tag("slow")
   void statusAdvisesToDiscardACopyThatTheDeletionOfItsShardDoesNotCover() {
     // A founding names only two that it supersedes, so after these nothing shows how host 5's
     // replica is related to the deleted one.

@@ -43,6 +43,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Shard 8 is created on hosts 2 to 4, as a copy of shard 7 on hosts 1 to 3. */
+@Tag("slow")
 class ShardCopyTest {
   private static final long COPY = 8;
   private static final Set<Long> TARGETS = Set.of(2L, 3L, 4L);
@@ -398,7 +399,6 @@ class ShardCopyTest {
 
   @ParameterizedTest
   @CsvSource({"4, 4", "4, 2", "3, 4"})
-  @Tag("slow")
   void aCopyThatIsKilledAtAnyStepCanBeRepeated(long killed, long repeatedOn) throws IOException {
     boolean wasDone = false;
     for (int steps = 1; !wasDone; steps += 1 + steps / 4) {
@@ -420,7 +420,6 @@ class ShardCopyTest {
   }
 
   @Test
-  @Tag("slow")
   void anEarlyAttemptThatCannotStartIsKeptUntilItIsDiscarded() throws IOException {
     Backup backup = begin();
     var unused = copy(4, backup);
@@ -449,7 +448,6 @@ class ShardCopyTest {
   }
 
   @Test
-  @Tag("slow")
   void aRepeatThatRacesTheFirstCallLosesNoWrite() throws IOException {
     boolean wasDone = false;
     for (int steps = 0; !wasDone; steps += 1 + steps / 8) {
@@ -510,7 +508,6 @@ class ShardCopyTest {
   }
 
   @Test
-  @Tag("slow")
   @Timeout(300)
   void aBackupFailsOnlyIfACopyAppearsWhileItRuns() throws IOException {
     Backup backup = begin();

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("slow")
 class ShardsTest {
   private static final List<Long> MOVED = List.of(2L, 3L, 4L);
   private static final List<Long> UNMOVED = List.of(1L, 2L, 3L);
@@ -66,7 +67,6 @@ class ShardsTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4})
-  @Tag("slow")
   void aMoveSurvivesACrashAtAnyStep(long victim) {
     int steps = hosts.runUntil(hosts.on(2).move(SHARD, 1, 4)::isDone);
     for (long at = victim; at < steps; at += 7) {
@@ -80,7 +80,6 @@ class ShardsTest {
   }
 
   @Test
-  @Tag("slow")
   void aCancelAtAnyStepLeavesOneOfTheTwoPlacements() {
     int steps = hosts.runUntil(hosts.on(2).move(SHARD, 1, 4)::isDone);
     List<List<Long>> outcomes = new ArrayList<>();
@@ -152,7 +151,6 @@ class ShardsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  @Tag("slow")
   void aDrainedHostIsRemovedAndAnotherTakesItsCatalogVote(boolean isDown) {
     for (long id = 10; id < 30; id++) {
       hosts.await(hosts.on(1).create(id, FIRST));

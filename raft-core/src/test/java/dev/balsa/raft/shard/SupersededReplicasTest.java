@@ -21,9 +21,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Hosts that return with a replica whose group has gone on without them. */
+@Tag("slow")
 class SupersededReplicasTest {
   private static final long CATALOG = Shards.CATALOG_GROUP;
   private final Hosts hosts = new Hosts().begin();

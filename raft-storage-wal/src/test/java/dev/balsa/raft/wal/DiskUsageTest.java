@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * The disk bound of docs/5-reference/settings.md, and recovery from a full disk, through a host.
  */
+@Tag("slow")
 class DiskUsageTest {
   private static final int SEGMENT = 64 << 10;
   private static final int EVERY = 64 << 10;

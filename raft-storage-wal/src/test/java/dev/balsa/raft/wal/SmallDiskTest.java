@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A host over this log, on a disk that others fill up: no write fails, and nothing is lost. */
+@Tag("slow")
 class SmallDiskTest {
   private final SimulatedFileSystem disk = new SimulatedFileSystem();
   private final WalConfig config =
@@ -162,7 +163,6 @@ class SmallDiskTest {
   /** Thousands of them are what is usually kept below a snapshot, for others that lag. */
   @Test
   @Tag("W16")
-  @Tag("slow")
   void smallCommandsMakeRoomAsWell() throws IOException {
     start(options -> {});
     tick(40);

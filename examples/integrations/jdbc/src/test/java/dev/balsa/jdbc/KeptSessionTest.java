@@ -16,6 +16,7 @@ import javax.sql.DataSource;
 import org.apache.ibatis.session.SqlSession;
 import org.jdbi.v3.core.Handle;
 import org.jdbi.v3.core.Jdbi;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,6 +26,7 @@ import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.util.function.SingletonSupplier;
 
 /** A library's object in a field must not make a restarted member differ from the others. */
+@Tag("slow")
 class KeptSessionTest {
   @TempDir Path directory;
 

@@ -20,10 +20,12 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Transactions that span batches. A second connection shows what is committed. */
+@Tag("slow")
 class LongTransactionTest {
   private static final String TABLE = "CREATE TABLE notes (id INTEGER PRIMARY KEY, body TEXT)";
   private static final String INSERT = "INSERT INTO notes (id) VALUES (?)";

@@ -46,6 +46,7 @@ import org.springframework.jdbc.support.KeyHolder;
 /** Each library writes, gets a generated key, meets a constraint and reads, in the test kit. */
 @ParameterizedClass
 @ValueSource(strings = {"sqlite", "h2"})
+@Tag("slow")
 public class SqlLibrariesTest {
   private static final LocalDate BORN = LocalDate.of(2000, 1, 2);
 
@@ -200,7 +201,6 @@ public class SqlLibrariesTest {
   }
 
   @Test
-  @Tag("slow")
   void jdbi() {
     check("one_name", source -> new JdbiUsers(Jdbi.create(source)));
   }
@@ -231,7 +231,6 @@ public class SqlLibrariesTest {
   }
 
   @Test
-  @Tag("slow")
   void myBatis() {
     check(
         "one_name",

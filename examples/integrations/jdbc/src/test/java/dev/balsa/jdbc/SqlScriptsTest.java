@@ -9,11 +9,13 @@ import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.simulator.kit.TestMachine;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Schema steps and migrations as people and tools write them into files. */
+@Tag("slow")
 class SqlScriptsTest {
   private static final String TABLES =
       "CREATE TABLE t (id INTEGER PRIMARY KEY, s VARCHAR);"

@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Space, conversion, import and installation of SQLite's file. */
+@Tag("slow")
 class SqliteFilesTest {
   private static final String NOTES = "CREATE TABLE notes (body TEXT)";
   private static final String GAPS = "INSERT INTO notes (rowid, body) VALUES (7, 'a'), (40, 'b')";

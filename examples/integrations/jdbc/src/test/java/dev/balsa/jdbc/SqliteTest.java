@@ -20,13 +20,13 @@ import org.junit.jupiter.api.Test;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
 
+@Tag("slow")
 class SqliteTest extends JdbcContract {
   SqliteTest() {
     super(SqlDatabase.sqlite(), "state.sqlite-wal");
   }
 
   @Test
-  @Tag("slow")
   void theDatabaseInABackupOpensWithoutBalsa() throws Exception {
     Path file = root.resolve("backup.tar");
     try (ManualCluster<Long> cluster = new ManualCluster<>(root, this::machine)) {

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.Cache;
@@ -28,6 +29,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.Statistics;
 import org.rocksdb.TickerType;
 
+@Tag("slow")
 class RocksMachineTest extends MachineContract<RocksMachineTest.Visits> {
   static class Visits extends RocksMachine<Visit, Long> implements Timed, VisitQueries {
     private static final byte[] LEAVES = bytes("leaves/");

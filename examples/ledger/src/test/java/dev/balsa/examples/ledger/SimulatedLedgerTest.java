@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.rocksdb.RocksDBException;
 
 /** The ledger passes the simulator, and fails it with any of four bugs. */
+@Tag("slow")
 class SimulatedLedgerTest {
   private static final int SEEDS = 5;
 
@@ -63,7 +64,6 @@ class SimulatedLedgerTest {
   }
 
   @Test
-  @Tag("slow")
   void theLedgerIsCorrectUnderFaults() {
     SimulationReport report = swarm(new LedgerService()).check();
     System.out.println(report);
@@ -73,7 +73,6 @@ class SimulatedLedgerTest {
   }
 
   @Test
-  @Tag("slow")
   void theLedgerIsCorrectUnderLeadershipTransfers() {
     SimulationReport report = transfers(new LedgerService()).check();
     System.out.println(report);
@@ -82,7 +81,6 @@ class SimulatedLedgerTest {
   }
 
   @Test
-  @Tag("slow")
   void findsMissingDeduplication() {
     LedgerService buggy =
         new LedgerService() {
@@ -100,7 +98,6 @@ class SimulatedLedgerTest {
   }
 
   @Test
-  @Tag("slow")
   void findsSessionsMissingFromTheSnapshot() {
     class LosesSessions extends LedgerService.SimulatedAccounts {
       @Override
@@ -136,7 +133,6 @@ class SimulatedLedgerTest {
   }
 
   @Test
-  @Tag("slow")
   void findsAnIndexThatIsNotStoredWithTheState() {
     class WritesTwice extends LedgerService.SimulatedAccounts {
       private long stored;
@@ -167,7 +163,6 @@ class SimulatedLedgerTest {
 
   /** The job still stops when it sees that its term is over. Only the fence is missing. */
   @Test
-  @Tag("slow")
   void findsALeaderJobWithoutFencing() {
     LedgerService buggy =
         new LedgerService() {

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
  * the same answer.
  */
 @Tag("slow")
+@Tag("slow")
 class ArchitectureTest {
   private static final JavaClasses CLASSES =
       new ClassFileImporter()

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The search against the definition, on 100,000 random small histories of each model. */
+@Tag("slow")
 class BruteForceTest {
   private static final int HISTORIES = 100_000;
 
@@ -27,19 +28,16 @@ class BruteForceTest {
   }
 
   @Test
-  @Tag("slow")
   void keysAndValues() {
     compare(new KeyValue<>(), Inputs.keyValue(2, 3));
   }
 
   @Test
-  @Tag("slow")
   void keysAndValuesWithRevisions() {
     compare(new RevisionedKeyValue<>(), Inputs.revisioned(2, 2));
   }
 
   @Test
-  @Tag("slow")
   void lists() {
     compare(new ListAppend<>(), Inputs.listAppend(2, 4));
   }

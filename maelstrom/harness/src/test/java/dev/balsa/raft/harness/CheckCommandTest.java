@@ -23,6 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("slow")
 class CheckCommandTest {
   private static final String SEEK = "assign [0] :seek-to-beginning? true";
   private static final String STALE_REGISTER =
@@ -104,7 +105,6 @@ class CheckCommandTest {
   }
 
   @Test
-  @Tag("slow")
   void aSearchThatGivesUpIsUnknownIfTheModelNeedsIt() throws IOException {
     String flag = "--consistency-models";
     assertThat(check(pigeons(5, 5), flag, "snapshot-isolation")).isZero();

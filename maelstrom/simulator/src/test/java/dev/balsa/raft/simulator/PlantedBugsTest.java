@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A simulator that finds nothing is worth something only if it finds what is there to be found. */
+@Tag("slow")
 class PlantedBugsTest {
   /** The most seeds that finding a bug may take. */
   private static final int SEEDS = 200;
@@ -97,7 +98,6 @@ class PlantedBugsTest {
   }
 
   @Test
-  @Tag("slow")
   void aProposalRefusedAndForwarded() {
     expect(PlantedBugs.refusesWhatItForwards(), Property.OUTCOMES);
   }
@@ -109,7 +109,6 @@ class PlantedBugsTest {
 
   /** With everybody healed it would serve, and nobody would know. */
   @Test
-  @Tag("slow")
   void aClusterThatCannotDoWithoutOneOfItsMembers() {
     Simulation<Long> simulation =
         Simulation.of(Ledger::new)

@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Small worlds of the real core. The module's README.md says how to explore larger ones. */
+@Tag("slow")
 class ExplorerTest {
   static List<Bounds> smallWorlds() {
     return List.of(
@@ -54,7 +55,6 @@ class ExplorerTest {
 
   /** As far as there is time for in each build: from the beginning, and from a first commit on. */
   @Test
-  @Tag("slow")
   void nothingIsBrokenInTheFirstStatesOfALargerWorld() {
     for (List<String> prologue : List.of(List.<String>of(), Expedition.elected())) {
       Explorer.Result result =
@@ -106,7 +106,6 @@ class ExplorerTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("largerWorlds")
-  @Tag("slow")
   void norInTheFirstStatesOfWiderWorlds(String name, Bounds bounds, List<String> prologue) {
     Explorer.Result result = Explorer.explore(bounds, prologue, 30_000, progress -> {});
     assertThat(result.violation()).as(result.toString()).isNull();

@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Models with founding ids: competing ids in one group, and groups that are founded twice. */
+@Tag("slow")
 class FoundingModelsTest {
   private static final Bounds THREE = Bounds.of(3, 2).withEmptied(2).with(Event.PROPOSAL, 2);
 
@@ -61,7 +62,6 @@ class FoundingModelsTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("largerModels")
-  @Tag("slow")
   void norDoTheFirstStatesOfALargerOne(String name, Bounds bounds, List<String> prologue) {
     Explorer.Result result = Explorer.explore(bounds, prologue, 40_000, progress -> {});
     assertThat(result.violation()).as("%s", result).isNull();

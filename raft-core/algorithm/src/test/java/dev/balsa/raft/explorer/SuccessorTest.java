@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
  * -Dexplorer.successorStates} sets how far each search goes.
  */
 @Tag("slow")
+@Tag("slow")
 class SuccessorTest {
   private static final long STATES = Long.getLong("explorer.successorStates", 40_000);
 
@@ -40,14 +41,12 @@ class SuccessorTest {
   }
 
   @Test
-  @Tag("slow")
   void aDeposedLeaderDecidesNothingWithTheSuccessor() {
     explore(WORLD, Expedition.requestToDeposedLeader());
     explore(WORLD.withUnboundIncarnations(), Expedition.deposedWithOriginal());
   }
 
   @Test
-  @Tag("slow")
   void nothingBreaksAfterAnyOfTheThreeChanges() {
     for (Bounds world : List.of(WORLD, WORLD.withUnboundIncarnations())) {
       List<String> demoted =

@@ -7,11 +7,13 @@ import dev.balsa.raft.scenarios.TimedFailover.Setup;
 import dev.balsa.raft.scenarios.TimedFailover.Twist;
 import java.util.Arrays;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** How long a failover takes in virtual time. {@code -Dfailover.seeds} runs more of them. */
+@Tag("slow")
 class FailoverTimeTest {
   private static final int SEEDS = Integer.getInteger("failover.seeds", 100);
 

@@ -24,11 +24,13 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A voter counts only on its leader's evidence, and one that is merely slow still counts. */
+@Tag("slow")
 class FollowerEvidenceTest {
   private static final int TIMEOUT = 10;
   private static final String LARGE = "x".repeat(5000);

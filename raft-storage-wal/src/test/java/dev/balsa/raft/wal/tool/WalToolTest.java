@@ -32,10 +32,12 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The command line over real files: what it says, its exit status, and that it changes nothing. */
+@Tag("slow")
 class WalToolTest {
   private static final int SECTOR = 512;
   private static final int SEGMENT = 32 * SECTOR;

@@ -21,11 +21,13 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A pacer and its receiver on a test clock, over a link with an unlimited buffer. */
+@Tag("slow")
 class PacerTest implements Pacer.Output {
   private static final long MS = 1_000_000;
   private static final int MIB = 1 << 20;

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
  * while running members install snapshots. {@code -Dinstall.seeds=N} runs more seeds, and {@code
  * -Dseed=N} repeats one.
  */
+@Tag("slow")
 class SimulatedInstallTest {
   private static final int SEEDS = Integer.getInteger("install.seeds", 24);
   private static final int MIN_OCCURRENCES = 3;
@@ -58,7 +59,6 @@ class SimulatedInstallTest {
   }
 
   @Test
-  @Tag("slow")
   void membersMatchTheModelInAFewSeeds() {
     search(2);
     assertThat(coverage).containsKey("install at a running member");

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares the checker with brute force on small random histories. */
+@Tag("slow")
 class IsolationOracleTest {
   private static final int HISTORIES = Integer.getInteger("histories", 1_500);
   private static final List<ConsistencyModel> MODELS =
@@ -27,7 +28,6 @@ class IsolationOracleTest {
           ConsistencyModel.SERIALIZABLE);
 
   @Test
-  @Tag("slow")
   void listsHaveNoFalseAlarmAndNoMiss() {
     assertThat(missedShare(true)).isZero();
   }

@@ -19,6 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** One choice of the transfers of unknown outcome must explain all accounts at once. */
+@Tag("slow")
 class BankChoiceTest {
   private static final long BALANCE = 1L << 40;
 
@@ -109,7 +110,6 @@ class BankChoiceTest {
   }
 
   @Test
-  @Tag("slow")
   void aSearchThatGivesUpSaysSo() {
     List<Input> unknown = draw(600, 150, 1, 5);
     List<Input> applied = unknown.stream().filter(any -> random.nextBoolean()).toList();

@@ -11,9 +11,11 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A checker that is not told of something would find nothing wrong with it, for ever. */
+@Tag("slow")
 class AllCheckersTest {
   private static final JavaClasses CLASSES =
       new ClassFileImporter()

@@ -27,9 +27,11 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.assertj.core.api.AbstractThrowableAssert;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Each wrong machine is a correct queue with one typical mistake. */
+@Tag("slow")
 class TwinTest {
   sealed interface Command {
     Codec<Command> CODEC = Codec.of(Command.class);

@@ -10,6 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Short seeds of each profile that the tests tagged {@code slow} search at length. */
 class ShortSearchesTest {
@@ -40,15 +41,16 @@ class ShortSearchesTest {
   }
 
   @ParameterizedTest
-  @MethodSource("profiles")
+  @ValueSource(strings = {"swarm", "torn-power-cuts"})
   void noPropertyIsViolatedInOneSeed(String name) {
-    assertThat(run(name, 1)).isPositive();
+    assertThat(run(name, 3)).isPositive();
   }
 
   @ParameterizedTest
   @MethodSource("profiles")
   @Tag("slow")
-  void noPropertyIsViolatedInASecondSeed(String name) {
+  void noPropertyIsViolatedInTwoSeeds(String name) {
+    assertThat(run(name, 1)).isPositive();
     assertThat(run(name, 2)).isPositive();
   }
 

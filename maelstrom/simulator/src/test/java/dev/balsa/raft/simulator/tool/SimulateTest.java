@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
 class SimulateTest {
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();
@@ -166,7 +167,6 @@ class SimulateTest {
   }
 
   @Test
-  @Tag("slow")
   void seedsAreTheSameWithJobsAfterAResumeAndAlone(@TempDir Path directory) {
     String common = "--duration 3 --hashes --seeds ";
     assertThat(simulate((common + 30).split(" "))).isZero();

@@ -33,6 +33,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.Test;
  * that lag and leaders that take along what they were sent; in an order that a seed decides. Two
  * never hold it at once, and as long as each that holds it gives it back, everybody gets it.
  */
+@Tag("slow")
 class ClaimHistoriesTest {
   private static final ByteString NAME = bytes("l");
   private static final int SEEDS = 1_000;
