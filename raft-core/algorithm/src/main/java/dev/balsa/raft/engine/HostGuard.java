@@ -11,12 +11,13 @@ import dev.balsa.raft.model.Ready;
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.RequestId;
-import java.util.HashMap;
-import java.util.HashSet;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -28,11 +29,13 @@ import org.jspecify.annotations.Nullable;
 public final class HostGuard {
   private final Raft raft;
 
-  /** The host's id of each unanswered read, by the id that its messages have. */
-  private final Map<RequestId, RequestId> reads = new HashMap<>();
+  /** The host's id of each unanswered read, by the sequence that its messages have. */
+  private final Map<Long, RequestId> reads = new TreeMap<>();
 
   /** The values of {@link #reads}. */
-  private final Set<RequestId> unanswered = new HashSet<>();
+  private final Set<RequestId> unanswered =
+      new TreeSet<>(
+          Comparator.comparingLong(RequestId::bootEpoch).thenComparingLong(RequestId::sequence));
 
   private long lastRead;
   private long lastForward = Long.MIN_VALUE;
@@ -126,7 +129,7 @@ public final class HostGuard {
     RequestId own = new RequestId(raft.config().bootEpoch(), ++lastRead);
     Refusal refusal = raft.requests().readIndex(own);
     if (refusal == null) {
-      reads.put(own, request);
+      reads.put(own.sequence(), request);
       unanswered.add(request);
     }
     return refusal;
@@ -184,7 +187,7 @@ public final class HostGuard {
   }
 
   private ReadState withIdOfHost(ReadState answer) {
-    RequestId request = Objects.requireNonNull(reads.remove(answer.request()));
+    RequestId request = Objects.requireNonNull(reads.remove(answer.request().sequence()));
     unanswered.remove(request);
     return new ReadState(request, answer.index(), answer.refusal());
   }

@@ -85,6 +85,7 @@ class StateFieldsTest {
         "Admission.raft",
         "LocalReads.out",
         "LogReceiver.raft",
+        "SnapshotFetches.raft",
         "LogChanges.raft",
         "LeaderReads.raft",
         "LeaderReads.replicator",
