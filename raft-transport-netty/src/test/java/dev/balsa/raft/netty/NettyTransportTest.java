@@ -795,7 +795,7 @@ class NettyTransportTest {
         };
     listener.snapshot = snapshot::source;
     transport.addPeer(2, "127.0.0.1:" + sender.boundAddress().getPort());
-    sender.addPeer(1, "127.0.0.1:" + transport.boundAddress().getPort());
+    sender.addPeer(0xabcdef, "127.0.0.1:" + transport.boundAddress().getPort());
     MemorySnapshot.Receiver receiver = new MemorySnapshot.Receiver();
     transport.fetchSnapshot(FETCH, receiver);
     assertThat(reading.await(DEADLINE_SECONDS, TimeUnit.SECONDS)).isTrue();
@@ -842,6 +842,10 @@ class NettyTransportTest {
   }
 
   private RawPeer fetch(NettyTransport transport, long from) throws IOException {
+    // Only a peer that was added gets a snapshot. This one never answers at its address.
+    ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+    open.add(silent);
+    transport.addPeer(from, "127.0.0.1:" + silent.getLocalPort());
     RawPeer peer =
         dial(transport)
             .hello(hello().setFromId(from).setPurpose(Handshakes.PURPOSE_SNAPSHOT).build());

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.release.WrongBuildException;
 import dev.balsa.raft.service.release.Builds.Build;
 import java.io.IOException;
@@ -143,7 +144,7 @@ class FactsTest extends Shops {
   void theLevelRisesOnlyWhileAllHaveTheSameFactsAndThenTheFileGoes() throws IOException {
     cluster.maxFeatureLevel = 8;
     begin(first);
-    cluster.maxFeatureLevel = 9;
+    cluster.maxFeatureLevel = RaftHost.supportedFeatureLevel();
     deploy(first);
     accept(hash(shop(11)));
     cluster.start(3, machine(shop(11)));
