@@ -64,8 +64,9 @@ public abstract class PackageRules {
                 (JavaClass used) -> {
                   JavaClass type = used.getBaseComponentType();
                   return type.getName().startsWith("dev.balsa.raft.")
-                      // The harness shares the prefix, but is an application itself.
+                      // These share the prefix, but are applications themselves.
                       && !type.getName().startsWith("dev.balsa.raft.harness.")
+                      && !type.getName().startsWith("dev.balsa.raft.maelstrom.")
                       && !classes.contain(type.getName())
                       && !exported.contains(type.getPackageName());
                 }))

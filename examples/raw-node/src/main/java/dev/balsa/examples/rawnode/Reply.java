@@ -28,7 +28,8 @@ record Reply(Outcome outcome, String text) {
             || refusal.reason() == Refusal.Reason.TOO_LARGE;
     String leader = refusal.leader() == 0 ? "unknown" : "member " + refusal.leader();
     String text = "%s (the leader is %s) %s".formatted(refusal.reason(), leader, refusal.detail());
-    return new Reply(isInvalid ? Outcome.INVALID : Outcome.REFUSED, text.strip());
+    String remedy = refusal.reason() == Refusal.Reason.TOO_LARGE ? "; split the value" : "";
+    return new Reply(isInvalid ? Outcome.INVALID : Outcome.REFUSED, text.strip() + remedy);
   }
 
   static Reply overloaded(String limit) {

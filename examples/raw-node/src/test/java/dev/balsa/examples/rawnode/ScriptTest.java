@@ -133,9 +133,9 @@ class ScriptTest {
               "400 the value has 9437184 bytes, and a message carries %s; split the value",
               perMessage);
       assertThat(call(id, "PUT", "/kv/big", largest + "x"))
-          .isEqualTo(
-              "400 the command has %s bytes, and the limit is %s; split the value",
-              limit + 1, limit);
+          .startsWith("400 TOO_LARGE")
+          .contains("a command of " + (limit + 1) + " bytes exceeds")
+          .endsWith("maxCommandBytes=" + limit + "; split the value");
     }
     // At least one of the two forwards it.
     awaitAnswer("200 ok", 1, "PUT", "/kv/big", largest);
