@@ -47,6 +47,9 @@ final class PinnedCluster {
       WalConfig log =
           WalConfig.of(directory(id).resolve("log"))
               .withSegmentBytes(8 << 20)
+              // One sync for each write, as with repair. A second one shifts the indexes in some
+              // keys.
+              .withDiscardTornWrite(true)
               .withBootMarks(new Random(-id)::nextLong)
               .withSpareExecutor(task -> {});
       hosts.add(
@@ -57,13 +60,12 @@ final class PinnedCluster {
               .machineDirectory(directory(id).resolve("machines"))
               .transport(network.transport(MEMBERS.addresses().get(id)))
               .options(NodeOptions.Builder::preset)
-              .options(
-                  options ->
-                      options
-                          .balanceLeaders(false)
-                          .stateCheckInterval(Duration.ZERO)
-                          .scrubBytesPerSecond(0)
-                          .automaticSkipsPerMinute(100))
+              .options(options ->
+                  options
+                      .balanceLeaders(false)
+                      .stateCheckInterval(Duration.ZERO)
+                      .scrubBytesPerSecond(0)
+                      .automaticSkipsPerMinute(100))
               .build());
     }
   }
