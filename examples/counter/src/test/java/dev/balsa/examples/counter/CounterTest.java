@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Three members in three processes, talked to as a person would: by their consoles. */
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 @Tag("slow")
+@Tag("always")
 class CounterTest {
   @TempDir Path directory;
   private final List<String> addresses = new ArrayList<>();

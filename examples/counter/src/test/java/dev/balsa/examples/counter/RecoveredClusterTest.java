@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Offline recovery of a durable state machine, over the real WAL and TCP. */
 @Timeout(300)
 @Tag("slow")
+@Tag("always")
 class RecoveredClusterTest {
   @TempDir Path root;
 

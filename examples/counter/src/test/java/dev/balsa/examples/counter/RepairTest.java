@@ -37,6 +37,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Tag("slow")
 @Timeout(180)
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("always")
 class RepairTest {
   /** Large enough that a command's bytes occur nowhere else in a file. */
   private static final long AMOUNT = 0x0101_5a5a_a5a5_0000L;

@@ -54,6 +54,7 @@ class KeyValueTest {
    */
   @ParameterizedTest
   @ValueSource(strings = {"auth", "lease", "lock", "watch"})
+  @Tag("extended")
   void isValidWhileRunningMembersInstallSnapshots(String workload) throws Exception {
     JsonNode results = null;
     for (int seed = 1; seed <= ATTEMPTS; seed++) {
@@ -99,11 +100,10 @@ class KeyValueTest {
     List<String> refusals = new ArrayList<>();
     CommandLine line =
         Main.commandLine()
-            .setExecutionExceptionHandler(
-                (failure, command, parsed) -> {
-                  refusals.add(failure.getMessage());
-                  return 2;
-                });
+            .setExecutionExceptionHandler((failure, command, parsed) -> {
+              refusals.add(failure.getMessage());
+              return 2;
+            });
     assertThat(run(line, "-w register --nemesis duplicate")).isEqualTo(2);
     assertThat(refusals).containsExactly("--nemesis duplicate: on TCP nothing arrives twice");
   }
