@@ -33,13 +33,14 @@ class KeyValueTest {
     return line.execute((all + arguments).split(" "));
   }
 
+  /** The seed is fixed, because some leave no quorum for the whole of so short a run. */
   @Test
   void aCorrectClusterIsValidUnderFaults() throws Exception {
     int code =
         run(
             Main.commandLine(),
             "-w watch --concurrency 2n --rate 60 --time-limit 10 --recovery-time 0"
-                + " --nemesis partition,kill,pause --nemesis-interval 1.5");
+                + " --nemesis partition,kill,pause --nemesis-interval 1.5 --seed 15");
     Path file = store.resolve("watch").resolve("latest").resolve("results.json");
     JsonNode results = Json.MAPPER.readTree(file.toFile());
     assertThat(code).as(results.toPrettyString()).isZero();

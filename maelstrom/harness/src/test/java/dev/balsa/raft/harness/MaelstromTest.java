@@ -17,6 +17,10 @@ import org.junit.jupiter.api.io.TempDir;
 class MaelstromTest {
   @TempDir private Path store;
 
+  /**
+   * This seed leaves a quorum for nine seconds. Some others kill it before a slow machine has
+   * elected a leader, and never restore it, so that no request can succeed.
+   */
   @Test
   void aCorrectNodeIsValidUnderFaults() throws Exception {
     int code =
@@ -24,6 +28,8 @@ class MaelstromTest {
             store,
             Runs.node(),
             "lin-kv",
+            "--seed",
+            "15",
             "--concurrency",
             "2n",
             "--rate",

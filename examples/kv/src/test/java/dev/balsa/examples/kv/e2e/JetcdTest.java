@@ -114,8 +114,7 @@ class JetcdTest {
             .put(
                 bytes("jetcd-leased"), bytes("1"), PutOption.builder().withLeaseId(lease).build()));
     // jetcd stops renewing once a whole time to live has passed without a response, also if its own
-    // JVM was stalled. The lease must outlast such a stall, and a failure must say which side gave
-    // up.
+    // JVM was stalled. A failure must say which side gave up.
     BlockingQueue<Object> alive = new LinkedBlockingQueue<>();
     CloseableClient renewal =
         client
