@@ -60,12 +60,13 @@ final class PinnedCluster {
               .machineDirectory(directory(id).resolve("machines"))
               .transport(network.transport(MEMBERS.addresses().get(id)))
               .options(NodeOptions.Builder::preset)
-              .options(options ->
-                  options
-                      .balanceLeaders(false)
-                      .stateCheckInterval(Duration.ZERO)
-                      .scrubBytesPerSecond(0)
-                      .automaticSkipsPerMinute(100))
+              .options(
+                  options ->
+                      options
+                          .balanceLeaders(false)
+                          .stateCheckInterval(Duration.ZERO)
+                          .scrubBytesPerSecond(0)
+                          .automaticSkipsPerMinute(100))
               .build());
     }
   }

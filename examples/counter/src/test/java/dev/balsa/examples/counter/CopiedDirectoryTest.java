@@ -99,9 +99,10 @@ class CopiedDirectoryTest {
     start(1, "copy", FreePorts.address()).close();
     RaftNode<Long> copy = start(1, "copy", FreePorts.address());
     NettyTransport ofCopy = lastTransport;
-    await(() ->
-        ofCopy.metrics().peers().stream()
-            .anyMatch(peer -> peer.id() == 2 && peer.failedConnects() > 1));
+    await(
+        () ->
+            ofCopy.metrics().peers().stream()
+                .anyMatch(peer -> peer.id() == 2 && peer.failedConnects() > 1));
     RaftNode<Long> third = start(3);
     awaitWrite(third);
     awaitWrite(original);
@@ -120,9 +121,10 @@ class CopiedDirectoryTest {
     Directories.copy(root.resolve("m1"), root.resolve("copy"));
     start(1, "copy", FreePorts.address());
     NettyTransport ofCopy = lastTransport;
-    await(() ->
-        ofCopy.metrics().peers().stream()
-            .anyMatch(peer -> peer.id() == 2 && peer.failedConnects() > 2));
+    await(
+        () ->
+            ofCopy.metrics().peers().stream()
+                .anyMatch(peer -> peer.id() == 2 && peer.failedConnects() > 2));
     assertThat(ofCopy.metrics().peers()).allMatch(peer -> peer.connects() == 0);
     assertThat(ofOriginal.metrics().peers()).anyMatch(peer -> peer.id() == 2 && peer.connected());
     awaitWrite(original);

@@ -172,10 +172,11 @@ class FencingTest {
   /** After an unknown outcome the change may have been made, and every repeat would be refused. */
   private static void addOrRemoveThird(Server server, MembershipChange change) {
     boolean wasMember = hasThird(server);
-    awaitServed(() ->
-        hasThird(server) == wasMember
-            ? server.node.requestMembershipChange(change)
-            : completedFuture(null));
+    awaitServed(
+        () ->
+            hasThird(server) == wasMember
+                ? server.node.requestMembershipChange(change)
+                : completedFuture(null));
     server.awaitWrite(); // a status shows a change before it is committed
   }
 
@@ -205,9 +206,10 @@ class FencingTest {
 
     Server[] servers = {start(1), start(2), start(3)};
     assertServes(servers);
-    await(() ->
-        RunningHost.of(servers[0].host).isReachable(3)
-            && RunningHost.of(servers[1].host).isReachable(3));
+    await(
+        () ->
+            RunningHost.of(servers[0].host).isReachable(3)
+                && RunningHost.of(servers[1].host).isReachable(3));
     RaftHost copy = start(3, "rehearsal", elsewhere).host;
     await(() -> copy.terminated().isDone());
     assertServes(servers);

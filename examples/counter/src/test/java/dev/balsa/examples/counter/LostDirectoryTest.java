@@ -59,8 +59,9 @@ class LostDirectoryTest {
             .machineDirectory(root.resolve("state" + id))
             .stateMachine(counters.get(id))
             .transport(NettyTransport.builder().bind(members.addresses().get(id)).build())
-            .options(o ->
-                o.repair(true).tick(Duration.ofMillis(20)).electionTicks(25).trailingEntries(0))
+            .options(
+                o ->
+                    o.repair(true).tick(Duration.ofMillis(20)).electionTicks(25).trailingEntries(0))
             .bootstrap(members)
             .start());
     return nodes.get(id);
@@ -69,21 +70,25 @@ class LostDirectoryTest {
   /** Waits until member 3 is a voter and has applied a new write. */
   private void awaitVoter() {
     RaftNode<Long> node = nodes.get(3L);
-    await(() -> {
-      Status status = node.status();
-      Membership membership = status.membership();
-      return membership.isBound()
-          && membership.isVoter(3)
-          && membership.member(3).memberId().equals(status.self())
-          && node.repairs().isEmpty();
-    });
+    await(
+        () -> {
+          Status status = node.status();
+          Membership membership = status.membership();
+          return membership.isBound()
+              && membership.isVoter(3)
+              && membership.member(3).memberId().equals(status.self())
+              && node.repairs().isEmpty();
+        });
     long before = expected;
-    await(() -> {
-      expected = nodes.get(1L).propose(Counter.add(1)).exceptionally(unknown -> before).join();
-      return expected > before;
-    });
-    await(() ->
-        node.readLocally(counters.get(3L)::value).exceptionally(unknown -> 0L).join() >= expected);
+    await(
+        () -> {
+          expected = nodes.get(1L).propose(Counter.add(1)).exceptionally(unknown -> before).join();
+          return expected > before;
+        });
+    await(
+        () ->
+            node.readLocally(counters.get(3L)::value).exceptionally(unknown -> 0L).join()
+                >= expected);
   }
 
   private List<Path> list(String directory, String pattern) throws IOException {

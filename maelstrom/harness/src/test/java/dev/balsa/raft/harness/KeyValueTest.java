@@ -101,10 +101,11 @@ class KeyValueTest {
     List<String> refusals = new ArrayList<>();
     CommandLine line =
         Main.commandLine()
-            .setExecutionExceptionHandler((failure, command, parsed) -> {
-              refusals.add(failure.getMessage());
-              return 2;
-            });
+            .setExecutionExceptionHandler(
+                (failure, command, parsed) -> {
+                  refusals.add(failure.getMessage());
+                  return 2;
+                });
     assertThat(run(line, "-w register --nemesis duplicate")).isEqualTo(2);
     assertThat(refusals).containsExactly("--nemesis duplicate: on TCP nothing arrives twice");
   }
